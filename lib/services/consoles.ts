@@ -34,8 +34,9 @@ export const conserver: Service = {
   },
   data: { directories: [], files: [conserverFile], accounts: [] },
   generator: { writes: [conserverFile], before: [['makeconservercf']] },
-  // conserver exits at once if its configuration defines no console.
-  idleReason: () => (/^\s*console\s/m.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console'),
+  // conserver exits at once if its configuration defines no console. An included file may define them.
+  idleReason: () =>
+    /^\s*(console|#include)\s/im.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console',
   prepare: trustThisNode,
 };
 

@@ -84,10 +84,6 @@ export interface ServiceData {
   readonly files?: readonly string[];
   /** The configuration files that name the host's interfaces and addresses. */
   readonly namesNode?: readonly string[];
-  /** Matches the parts of those files in which addresses are servers. The default is the whole file. */
-  readonly serversIn?: RegExp;
-  /** The parts of them that list where the service listens: each host has its own address there. */
-  readonly listenersIn?: RegExp;
   /** Directories of the boot files for node discovery, where `mknb` writes the host's own address in each network. */
   readonly discovery?: readonly string[];
   /** The users and groups that own its files. */

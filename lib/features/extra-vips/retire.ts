@@ -3,13 +3,12 @@ import { isAddressId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { provisionFor } from '../../database/provisions';
-import { changedStatements } from '../../host/files/changed-statements';
 import { heldAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
 import { readVirtualAddress } from '../../host/network/virtual-address';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { readdressedFiles } from '../../services/data/site-configuration';
+import { changedSettings } from '../../services/data/settings';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import { labelOf, removeOwnRecords } from '../../services/dns/own-records';
@@ -17,7 +16,7 @@ import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../se
 import { addressingHere, clusterAddresses, pairHere } from '../../site/facts/host-addresses';
 import { virtualAddressesOf } from '../../site/facts/settings';
 import { sampleText } from '../../site/finding';
-import { readdressRunning, runningConfigurations } from '../../steps/readdress';
+import { mentionsPlan, readdressProblems, readdressRunning, runningConfigurations } from '../../steps/readdress';
 import {
   type AttributesMemo,
   correct,
@@ -152,17 +151,20 @@ export const services: Step<ServicesMemo, Retirement> = {
       );
     }
     const { site, exchange } = await siteAndSuccession(context);
-    const edits = runningConfigurations(site)
+    const running = runningConfigurations(site);
+    const problems = await readdressProblems(running, exchange);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
+    const edits = running
       .filter(({ service }) => service.name !== 'named')
       .flatMap((one) =>
-        [...readdressedFiles(one, exchange)].map(
-          ([path, text]) =>
-            `edit ${path}, and restart ${one.service.units[0]}: ${changedStatements(one.files.get(path) ?? '', text)}`,
+        [...changedSettings(one.settings(one.files, exchange))].map(
+          ([path, names]) => `edit ${path}, and restart ${one.service.units[0]}: ${names}`,
         ),
       );
     const plan = StepPlan.todo(
       ...registered.extraVips.map(({ id }) => `stop ${id}`),
       ...edits,
+      ...running.flatMap((one) => mentionsPlan(one, exchange)),
       'have named listen on the remaining addresses, and send from them',
       ...addresses.flatMap(({ ip, hostname }) => (hostname ? `delete the DNS records of ${hostname} for ${ip}` : [])),
     );

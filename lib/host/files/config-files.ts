@@ -1,27 +1,112 @@
 import { writeFileSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { attempt, errnoOf } from '../../ocf/failure';
 import { replaceFile } from './atomic-file';
-import { namesIn, readLocalFile } from './local-file';
+import { parseStatements, type Statement } from './config-statements';
+import { type Edit, isQuoted, type Token, tokensIn, unquoted, withEdits } from './config-tokens';
+import { readLocalFile } from './local-file';
+import { expandGlob, filterByGlob } from './path-lookup';
 
-// Configuration in the syntax that BIND, ISC dhcpd and Kea have in common: braces, quoted strings, comments and includes.
+// The files of a configuration of BIND, ISC dhcpd or Kea, and how they include each other.
 
 /** The texts of files by path, the main file first. Each character is one byte, so that comments in any encoding are written back unchanged. */
 export type ConfigFiles = ReadonlyMap<string, string>;
 
-/** Reads files with all that they include. Missing files are left out. Throws other system errors. */
+/** The disk, or files that have been read from it. */
+interface FileSource {
+  readonly read: (path: string) => string | undefined;
+  readonly expand: (pattern: string) => string[];
+}
+
+const depthLimit = 100;
+/** A few files that each include the next one twice would otherwise take years. */
+const includeLimit = 200_000;
+
+/** Reads files with all that they include. Missing files are left out. @throws Error that names a file and a limit; as readLocalFile. */
 export function readConfigFiles(...paths: readonly string[]): ConfigFiles {
   const files = new Map<string, string>();
-  const read = (path: string): void => {
-    const text = files.has(path) ? undefined : attempt(() => readLocalFile(path, 'latin1'), 'EISDIR');
-    if (text === undefined) return;
-    files.set(path, text);
-    if (!text.includes('include')) return;
-    for (const [, name = ''] of withoutComments(text).matchAll(/\binclude\s+"([^"]+)"/g))
-      for (const included of expand(resolve(dirname(path), pathIn(name)))) read(included);
+  const read = (path: string) => {
+    const text = files.get(path) ?? readConfigFile(path);
+    if (text !== undefined) files.set(path, text);
+    return text;
   };
-  for (const path of paths) read(path);
+  for (const path of paths) {
+    if (!/include/i.test(read(path) ?? '')) continue;
+    const tokens = followIncludes(path, { read, expand: (pattern) => expandGlob(pattern, []) });
+    while (!tokens.next().done);
+  }
   return files;
+}
+
+/** One file; undefined if it is missing or a directory. Throws as readLocalFile. */
+export function readConfigFile(path: string): string | undefined {
+  return attempt(() => readLocalFile(path, 'latin1'), 'EISDIR');
+}
+
+/** Like readConfigFiles, for another syntax. `includesOf` returns the paths that a text includes. */
+export function* readIncluding(
+  paths: readonly string[],
+  includesOf: (text: string) => string[],
+): Generator<[path: string, text: string | undefined]> {
+  const depths = new Map(paths.map((path) => [path, 0]));
+  // The iteration includes the paths that it adds.
+  for (const [path, depth] of depths) {
+    requireDepth(path, depth);
+    const text = readConfigFile(path);
+    yield [path, text];
+    for (const included of includesOf(text ?? '')) if (!depths.has(included)) depths.set(included, depth + 1);
+  }
+}
+
+/** @throws Error if a file is included through too many others. */
+export function requireDepth(path: string, depth: number): void {
+  if (depth > depthLimit) throw new Error(`${path} is nested deeper than the limit of ${depthLimit} includes`);
+}
+
+/** The tokens of all files as the server reads them, with those of an included file in the place of its include. */
+export function* tokensOf(files: ConfigFiles): Generator<Token> {
+  const unread = new Set(files.keys());
+  const read = (path: string) => {
+    unread.delete(path);
+    return files.get(path);
+  };
+  const expand = (pattern: string) => (files.has(pattern) ? [pattern] : filterByGlob(pattern, files.keys()));
+  for (const path of unread) yield* followIncludes(path, { read, expand });
+}
+
+export function statementsOf(files: ConfigFiles): Statement[] {
+  return [...parseStatements(tokensOf(files))];
+}
+
+/** An include statement stays in front of the included tokens. Kea's directive stays only if its file is missing. */
+function followIncludes(main: string, { read, expand }: FileSource): Generator<Token> {
+  let directory: string | undefined;
+  let count = 0;
+  /** A name is relative to the server's working directory: named's `directory`, or /, or by a unit's setting that of the file. */
+  const find = (name: string, from: string): string[] => {
+    const below = (base: string) => expand(resolve(base, pathIn(name))).filter((path) => read(path) !== undefined);
+    const found = below(directory ?? '/');
+    return found.length > 0 || directory !== undefined ? found : below(dirname(from));
+  };
+
+  function* visit(path: string, outer: readonly string[]): Generator<Token> {
+    if (outer.includes(path)) return;
+    requireDepth(path, outer.length);
+    if (++count > includeLimit) throw new Error(`${main} has more than the limit of ${includeLimit} includes`);
+    let words: Token[] = [];
+    for (const token of tokensIn(read(path) ?? '', path)) {
+      const keyword = token.text === ';' && isQuoted(words[1]) ? words[0]?.text.toLowerCase() : undefined;
+      if (keyword === 'directory') directory = resolve('/', pathIn(unquoted(words[1])));
+      if (token.text.startsWith('<?')) {
+        const [included] = find(token.text.split('"')[1] ?? '', path);
+        yield* included === undefined ? [token] : visit(included, [...outer, path]);
+      } else yield token;
+      if (keyword === 'include') for (const one of find(unquoted(words[1]), path)) yield* visit(one, [...outer, path]);
+      if (';{}'.includes(token.text)) words = [];
+      else words.push(token);
+    }
+  }
+  return visit(main, []);
 }
 
 /** Converts a path taken from such a text from latin1 to UTF-8. */
@@ -29,47 +114,16 @@ export function pathIn(text: string): string {
   return Buffer.from(text, 'latin1').toString();
 }
 
-/** named accepts wildcards in the name of an included file. */
-function expand(path: string): string[] {
-  if (!basename(path).includes('*')) return [path];
-  const pattern = basename(path)
-    .replace(/[^\w*]/g, '\\$&')
-    .replaceAll('*', '.*');
-  const names = namesIn(dirname(path)).filter((name) => new RegExp(`^${pattern}$`).test(name));
-  return names.sort().map((name) => join(dirname(path), name));
+/** All files, with the edits applied. */
+export function editedFiles(files: ConfigFiles, edits: Iterable<Edit>): ConfigFiles {
+  const byPath = new Map([...files.keys()].map((path): [string, Edit[]] => [path, []]));
+  for (const edit of edits) byPath.get(edit.path)?.push(edit);
+  return new Map([...files].map(([path, text]) => [path, withEdits(text, byPath.get(path) ?? [])]));
 }
 
-const stringOrComment = /"(?:[^"\\\n]|\\.)*"|#.*|\/\/.*|\/\*[\s\S]*?\*\//g;
-
-function replaceComments(text: string, replacement: (comment: string) => string): string {
-  return text.replace(stringOrComment, (found) => (found.startsWith('"') ? found : replacement(found)));
-}
-
-/** The text with blanks in place of its comments, so that positions stay the same. */
-export function withoutComments(text: string): string {
-  return replaceComments(text, (comment) => comment.replace(/[^\n]/g, ' '));
-}
-
-/** Edits the statements alone: `edit` gets the text with empty comments, and must leave those in place. */
-export function editStatements(text: string, edit: (statements: string) => string): string {
-  const comments: string[] = [];
-  const emptied = replaceComments(text, (comment) => {
-    comments.push(comment);
-    return '/**/';
-  });
-  let next = 0;
-  return replaceComments(edit(emptied), (empty) => comments[next++] ?? empty);
-}
-
-/** All files as one text without comments. */
-export function statementsOf(files: ConfigFiles): string {
-  return [...files.values()].map(withoutComments).join('\n');
-}
-
-/** The files that `edit` changes, with their new texts. */
-export function editedFiles(files: ConfigFiles, edit: (text: string, path: string) => string): ConfigFiles {
-  const edited = [...files].map(([path, text]) => [path, edit(text, path)] as const);
-  return new Map(edited.filter(([path, text]) => text !== files.get(path)));
+/** The files of `after` whose texts have changed. */
+export function changedFiles(before: ConfigFiles, after: ConfigFiles): ConfigFiles {
+  return new Map([...after].filter(([path, text]) => text !== before.get(path)));
 }
 
 /** Throws system errors. */

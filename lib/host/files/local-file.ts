@@ -4,16 +4,22 @@ import { decodeLossless } from './lossless-text';
 
 /** The most that is read into memory at once: half of the longest string that Node can hold. */
 const wholeFileMiB = 256;
+/** The number of /dev/null, to which a masked file is linked. */
+const nullDevice = 0x103;
 
 /** @throws Error that names `what` if it is too large to be read whole. */
 export function requireSize(what: string, bytes: number, limitMiB = wholeFileMiB): void {
   if (bytes > limitMiB * 1024 * 1024) throw new Error(`${what} is larger than the limit of ${limitMiB} MiB`);
 }
 
-/** The content of a local file, or undefined when it is not there. Throws other system errors, and as requireSize. */
+/** The content of a local file, or undefined when it is not there. Throws for a FIFO or device, as requireSize, and system errors. */
 export function readLocalBytes(path: string): Buffer | undefined {
   const read = () => {
-    requireSize(path, statSync(path).size);
+    const stats = statSync(path);
+    // Reading these might never end.
+    if (stats.isFIFO() || stats.isBlockDevice() || (stats.isCharacterDevice() && stats.rdev !== nullDevice))
+      throw new Error(`${path} is a ${stats.isFIFO() ? 'FIFO' : 'device'}, not a regular file`);
+    requireSize(path, stats.size);
     return readFileSync(path);
   };
   return attempt(read, 'ENOENT', 'ENOTDIR');

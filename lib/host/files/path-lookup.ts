@@ -22,6 +22,15 @@ export function expandGlob(pattern: string, skipped: readonly string[]): string[
   return paths.sort();
 }
 
+/** Like expandGlob, among known paths. */
+export function filterByGlob(pattern: string, paths: Iterable<string>): string[] {
+  const parts = pattern.split('/');
+  const wildcards = parts.map(wildcardOf);
+  const matches = (names: readonly string[]) =>
+    names.length === parts.length && names.every((name, at) => wildcards[at]?.test(name) ?? name === parts[at]);
+  return [...paths].filter((path) => matches(path.split('/'))).sort();
+}
+
 /** Undefined for a plain name. As in the shell, a wildcard does not match a leading dot. */
 function wildcardOf(part: string): RegExp | undefined {
   if (!/[*?[]/.test(part)) return undefined;

@@ -1,5 +1,8 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { type ConfigFiles, readConfigFiles } from '../../host/files/config-files';
-import { type CommandResult, failureCause, run } from '../../host/programs/run';
+import { type CommandResult, failureCause, isInstalled, run } from '../../host/programs/run';
+import { withPrivateDirectory } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 
 // Asks a DNS or DHCP server's own checker whether it accepts a configuration. Zone data and leases are not checked.
@@ -35,6 +38,12 @@ export type Verdict = 'accepted' | 'unknown' | Rejection;
 
 const checkLimitMs = 20_000;
 
+/** The DHCP server that reads a file of this name as its configuration, if any. */
+export function dhcpServerFile(path: string): ServerFile | undefined {
+  const server = (Object.keys(checkers) as Server[]).find((name) => path.endsWith(`/${name}.conf`));
+  return server && { server, path };
+}
+
 /** Returns the main file and all that it includes. Throws as readConfigFiles. */
 export function configurationFiles({ path }: ServerFile): ConfigFiles {
   return readConfigFiles(path);
@@ -44,6 +53,41 @@ export function configurationFiles({ path }: ServerFile): ConfigFiles {
 export async function checkConfiguration({ server, path }: ServerFile, deadline: Deadline): Promise<Verdict> {
   const [program, ...args] = checkers[server];
   return verdictOf(await run(program, [...args, path], { deadline, timeoutMs: checkLimitMs }), path);
+}
+
+/** Takes pairs of a new file and the path that it is to cover, then `--` and a command. */
+const coverAndRun = `
+  while ((my $new = shift) ne '--') {
+    my $path = shift;
+    system('chcon', "--reference=$path", $new) if -e '/sys/fs/selinux/enforce';
+    system('mount', '--no-mtab', '--bind', $new, $path) == 0 or exit 127;
+  }
+  exec { $ARGV[0] } @ARGV or exit 127;`;
+
+/**
+ * Asks whether the server would reject its configuration with these new texts, without installing them. The checker sees them at their
+ * real paths in a mount namespace of its own, so includes, line numbers and AppArmor's rules all apply. Throws system errors.
+ */
+export async function rejectionOfRewrite(
+  { server, path }: ServerFile,
+  rewritten: ConfigFiles,
+  deadline: Deadline,
+): Promise<Rejection | undefined> {
+  if (rewritten.size === 0 || !isInstalled(checkers[server][0])) return undefined;
+  const result = await withPrivateDirectory((directory) => {
+    const pairs = [...rewritten].flatMap(([covered, text], index) => {
+      const file = join(directory, String(index));
+      writeFileSync(file, text, 'latin1');
+      return [file, covered];
+    });
+    const command = ['perl', '-e', coverAndRun, ...pairs, '--', ...checkers[server], path];
+    return run('unshare', ['--mount', '--propagation=slave', ...command], { deadline, timeoutMs: checkLimitMs });
+  });
+  if (result.code === 127 || result.stderr.startsWith('unshare:')) return undefined;
+  // Kea wants an address on its interface already, but the virtual address starts after the set-up has asked.
+  if (/doesn't have address/.test(result.stderr)) return undefined;
+  const verdict = verdictOf(result, path);
+  return typeof verdict === 'object' ? verdict : undefined;
 }
 
 export function verdictOf(result: CommandResult, main: string): Verdict {

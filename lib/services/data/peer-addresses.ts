@@ -1,14 +1,22 @@
-import { editStatements } from '../../host/files/config-files';
+import { childOf } from '../../host/files/config-statements';
+import { encodeLossless } from '../../host/files/lossless-text';
 import { heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
 import { sharedStorage } from '../../host/storage/storage';
+import type { ActionContext } from '../../ocf/agent';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import type { RoleState } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { virtualAddressesHere } from '../../vip/state';
 import { nodeRecordFile } from '../../xcat/records/node-record';
-import { replaceServersInText, type ServerReplacements } from '../../xcat/references/replace-servers';
+import type { ServerReplacements } from '../../xcat/references/replace-servers';
+import type { ServiceName } from '../catalogue';
+import { iscSettings } from '../dhcp/isc-conf';
+import { isKeaText, keaSettings } from '../dhcp/kea-conf';
+import { namedSettings } from '../dns/listen-on';
 import type { ServiceData } from '../service';
+import { dhcpServerFile, rejectionOfRewrite, type ServerFile } from './checkers';
+import { replaceHostsInText } from './settings';
 
 // Unless its tables say otherwise, xCAT uses the first address of its host as boot, log and time server and as gateway, never the virtual
 // address. After a failover those addresses belong to the other host, so they are replaced.
@@ -20,6 +28,9 @@ export interface FormerHosts {
   /** This host's own one in that network, if it has one. */
   readonly listeners: ServerReplacements;
 }
+
+/** How long a takeover waits for a checker, ms. */
+const checkMs = 5000;
 
 export const noFormerHosts: FormerHosts = { servers: new Map(), listeners: new Map() };
 
@@ -66,46 +77,47 @@ export async function discoveryFiles(
 /** Edits a file on the shared directory, if it is there. @throws Failure `storage-*`. */
 export async function editShared(
   path: string,
-  edit: (text: string) => string,
+  edit: (text: string) => string | Promise<string>,
   { directory, deadline }: RoleState,
 ): Promise<void> {
   const text = (await sharedStorage(directory, deadline).read(path)) ?? '';
-  const changed = edit(text);
+  const changed = await edit(text);
   if (changed !== text) await sharedStorage(directory, deadline).write(path, changed);
 }
 
-/** The configuration of a service after a move to this host. */
-export function afterMove(
-  text: string,
-  { servers, listeners }: FormerHosts,
-  { serversIn, listenersIn }: ServiceData,
-): string {
-  const moved = withServers(text, servers, serversIn);
-  if (!listenersIn) return moved;
-  return editStatements(moved, (statements) =>
-    statements.replace(listenersIn, (list) => {
+/** A configuration file of a service after a move to this host. */
+export function afterMove(text: string, { servers, listeners }: FormerHosts, service: ServiceName): string {
+  if (service !== 'named') return withServers(text, servers);
+  return replaceHostsInText(text, servers, (files) =>
+    namedSettings(files, servers, (ip, list) => {
+      const here = listeners.get(ip);
       // A list that has both hosts is right on each of them.
-      const listed: readonly string[] = list.match(/[\d.]+/g) ?? [];
-      return replaceServersInText(list, new Map([...listeners].filter(([, here]) => !listed.includes(here))));
+      return here && childOf(list, here) ? undefined : here;
     }),
   );
 }
 
-/** Statements that assign addresses to hosts, as opposed to naming servers. */
-const ofHosts = /\b(?:fixed-address|range)\s[^;]*|^[ \t]*(?:lease|host)\s+\S+|"(?:ip-address|pool)"\s*:\s*"[^"]*"/;
-const keaComment = /"comment"\s*:\s*"(?:[^"\\]|\\.)*"/;
+/** A configuration file of either DHCP server, with other servers in place of those that are gone. */
+export function withServers(text: string, servers: ServerReplacements): string {
+  return replaceHostsInText(text, servers, isKeaText(text) ? keaSettings : iscSettings);
+}
 
-/** A configuration with other servers in place of those that are gone; comments stay. `within`: the parts of the text where servers stand. */
-export function withServers(text: string, servers: ServerReplacements, within = /^.+$/gs): string {
-  const lowerCase = text.toLowerCase();
-  if (![...servers.keys()].some((server) => lowerCase.includes(server))) return text;
-  // Kea's DDNS server knows no hosts: its "ip-address" is that of a name server.
-  const kept = text.includes('"DhcpDdns"') ? [keaComment] : [keaComment, ofHosts];
-  const separator = new RegExp(`(${kept.map(({ source }) => source).join('|')})`, 'm');
-  const exchanged = (part: string) =>
-    part
-      .split(separator)
-      .map((piece, index) => (index % 2 ? piece : replaceServersInText(piece, servers)))
-      .join('');
-  return editStatements(text, (statements) => statements.replace(within, exchanged));
+/** Like afterMove, but keeps the text if the change alone would make the server reject it. Throws system errors. */
+export async function checkedAfterMove(
+  { path, text }: { readonly path: string; readonly text: string },
+  hosts: FormerHosts,
+  service: ServiceName,
+  { deadline, log }: Pick<ActionContext, 'deadline' | 'log'>,
+): Promise<string> {
+  const moved = afterMove(text, hosts, service);
+  const file: ServerFile | undefined = service === 'named' ? { server: service, path } : dhcpServerFile(path);
+  if (moved === text || !file) return moved;
+  const rejectionOf = (candidate: string) =>
+    rejectionOfRewrite(file, new Map([[path, encodeLossless(candidate).toString('latin1')]]), deadline.within(checkMs));
+  const rejection = await rejectionOf(moved);
+  if (!rejection || (await rejectionOf(text))) return moved;
+  log.warning(
+    `${path} keeps the addresses of the other node, because ${file.server} rejects the change: ${rejection.cause}`,
+  );
+  return text;
 }

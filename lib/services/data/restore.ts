@@ -15,14 +15,14 @@ import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf } from '../../xcat/layout';
 import { replaceServersInText } from '../../xcat/references/replace-servers';
 import { catalogue, type ServiceName } from '../catalogue';
-import { interfacesHere, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
+import { interfacesHere, renamedRecord, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
 import { recordAttached } from '../running';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import type { ServiceData } from '../service';
 import { filterBySharedKind, runOnStorage, serviceAttachments } from './directories';
 import { remapOwners } from './owners';
 import {
-  afterMove,
+  checkedAfterMove,
   discoveryFiles,
   editShared,
   type FormerHosts,
@@ -108,13 +108,15 @@ async function restoreOne(
   const { servers } = hosts;
   const shared = sharedFiles(data);
   const texts = Object.entries(fitting?.files ?? {});
+  const moved = (path: string, text: string) =>
+    checkedAfterMove({ path, text }, hosts, service.name, { deadline, log });
   for (const [path, former] of texts) {
-    const text = afterMove(former, hosts, data);
+    const text = await moved(path, former);
     if (shared.includes(path)) await sharedStorage(directory, deadline).write(directory + path, text);
     else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
   for (const path of fits && servers.size > 0 ? shared : []) {
-    await editShared(`${directory}${path}`, (text) => afterMove(text, hosts, data), roleState);
+    await editShared(`${directory}${path}`, (text) => moved(path, text), roleState);
   }
   // makedns does not create the directory of its configuration.
   for (const path of data.files ?? [])
@@ -142,12 +144,13 @@ async function withOwnInterfaces(
   if (!renaming) return undefined;
   if (renaming.names.size + renaming.added.length === 0) return saved;
   const { directory, deadline } = roleState;
-  const files: Record<string, string> = {};
+  const texts = new Map<string, string>();
   for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
     const text = saved.files?.[path] ?? (await sharedStorage(directory, deadline).read(directory + path));
-    if (text !== null) files[path] = withRenamedInterfaces(text, renaming);
+    if (text !== null) texts.set(path, text);
   }
-  const renamed = { ...saved, ...renaming.result, files };
+  const files = Object.fromEntries([...texts].map(([path, text]) => [path, withRenamedInterfaces(text, renaming)]));
+  const renamed = { ...saved, ...renamedRecord([...texts.values()], renaming), files };
   await writeDataRecord(roleState, name, saved, renamed);
   return renamed;
 }

@@ -1,18 +1,19 @@
 import { networkInterfaces } from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { resolveLinks } from '../../host/files/atomic-file';
 import {
   type ConfigFiles,
-  editedFiles,
-  editStatements,
+  changedFiles,
   pathIn,
   readConfigFiles,
   statementsOf,
   writeConfigFiles,
 } from '../../host/files/config-files';
+import { blocksOf } from '../../host/files/config-statements';
+import { type Token, unquoted } from '../../host/files/config-tokens';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { isIPv4, prefixLength, sameNetwork } from '../../host/network/ip-address';
+import { sameNetwork } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
@@ -20,14 +21,17 @@ import type { SiteTable } from '../../xcat/client';
 import type { NamedPlace } from '../../xcat/data-paths';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { catalogue, unitsOf } from '../catalogue';
-import { conserverFile } from '../consoles';
 import { dhcpUnits } from '../dhcp/dhcpd';
+import { iscConfigurations, iscPartners, iscSettings, iscSubnet } from '../dhcp/isc-conf';
 import { kea } from '../dhcp/kea';
-import { listenLists, sourceOptions } from '../dns/named';
-import { absoluteName, readNamedConf, stockZones, zoneIncludes, zonesIn } from '../dns/named-conf';
+import { keaSettings, keaSubnet, keaValues, membersOf } from '../dhcp/kea-conf';
+import { namedSettings } from '../dns/listen-on';
+import { absoluteName, furtherPaths, readNamedConf, stockZones, zoneIncludes, zonesIn } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
-import { withServers } from './peer-addresses';
+import { configurationFiles, dhcpServerFile, rejectionOfRewrite, type ServerFile } from './checkers';
+import { goconserverSettings, readConserverFiles } from './console-conf';
+import { replaceHosts, type SettingsReader } from './settings';
 
 // The DNS, DHCP and console configuration of this node, with all that the site has added by hand. The set-up and the removal change only
 // the addresses in it.
@@ -38,105 +42,119 @@ export interface SiteConfiguration {
   readonly files: ConfigFiles;
   /** `serving`: the management node can run on it. `edited`: it cannot, but it is not what the package installed either. */
   readonly state: 'serving' | 'edited' | 'unused';
-  /** Further files and directories that it names. */
+  /** Further files and directories that it names, and that must be shared. */
   readonly places: readonly string[];
-  /** Replaces the servers in the text of one of its files. */
-  readonly readdress: (text: string, exchange: ServerReplacements) => string;
+  /** What else the server needs in order to start. Each host may have its own. */
+  readonly hostPaths?: readonly string[];
+  readonly settings: SettingsReader;
+  /** The files to give to the server's checker. */
+  readonly mainFiles?: readonly ServerFile[];
+  /** The addresses or URLs of the partners in the DHCP server's own failover protocol. */
+  readonly partners?: readonly Token[];
 }
 
-const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
 /** They hold the hosts of makedhcp too. */
 const iscLeases = ['/var/lib/dhcp/dhcpd.leases', '/var/lib/dhcpd/dhcpd.leases', '/var/lib/dhcp/db/dhcpd.leases'];
 /** Included files that belong to the host. */
 const hostFiles = ['/etc/crypto-policies', '/etc/named.root.key', '/etc/rndc.key', '/etc/named.conf.include'];
+/** Directories that have other programs' files too. */
+const commonDirectories = /^\/(?:[^/]*|var\/(?:log|adm|lib|cache))$/;
+const volatile = ['/dev', '/proc', '/run', '/tmp', '/var/run', '/var/tmp'];
 const stopMs = 20_000;
 
-/** Returns the configurations of the installed servers. Throws system errors. */
+type Reading = Omit<SiteConfiguration, 'service'>;
+
+/** Returns the configurations of the installed servers. Throws as readConfigFiles. */
 export function siteConfigurations(site: SiteTable): SiteConfiguration[] {
-  const all = [
-    readNamedSetup(site),
-    readIscSetup(),
-    readKeaSetup(),
-    readConsoleSetup('conserver'),
-    readConsoleSetup('goconserver'),
+  const readers: readonly [ServiceInstance, () => Reading][] = [
+    [{ name: 'named', units: unitsOf('named') }, () => readNamedSetup(site)],
+    [{ name: 'dhcpd', units: dhcpUnits('isc') }, readIscSetup],
+    [{ name: 'dhcpd', units: dhcpUnits('kea') }, readKeaSetup],
+    [{ name: 'conserver', units: unitsOf('conserver') }, readConserverSetup],
+    [{ name: 'goconserver', units: unitsOf('goconserver') }, readGoconserverSetup],
   ];
-  return all.filter(({ service }) => service.units.length > 0);
+  return readers.flatMap(([service, read]) => (service.units.length > 0 ? { service, ...read() } : []));
 }
 
-function readNamedSetup(site: SiteTable): SiteConfiguration {
+function readNamedSetup(site: SiteTable): Reading {
   const files = readNamedConf(site);
-  const zones = zonesIn(files).filter(({ name }) => !stockZones.test(name));
+  const allZones = zonesIn(files);
+  const zones = allZones.filter(({ name }) => !stockZones.test(name));
   const isServing =
     [...files.values()].some(isGeneratedByXcat) || zones.some(({ name }) => name === absoluteName(site.domain ?? ''));
-  const isEdited = zones.length > 0 || /\bforwarders\b/.test(statementsOf(files));
+  const isEdited = zones.length > 0 || blocksOf(statementsOf(files), 'forwarders').length > 0;
+  const { places, logs, inputs } = furtherPaths(files);
+  const isInCommonDirectory = (log: string) => commonDirectories.test(dirname(log));
+  const isLasting = (path: string) => !isBelow(path, volatile);
   return {
-    service: { name: 'named', units: unitsOf('named') },
     files,
     state: stateOf(isServing, isEdited),
     places: [
       ...zones.flatMap(({ file, isWritten }) => (file && isWritten ? dirname(file) : (file ?? []))),
       ...zoneIncludes(zones, files),
+      ...[...places, ...logs.filter((log) => !isInCommonDirectory(log)).map(dirname)].filter(isLasting),
     ],
-    readdress(text, exchange) {
-      // named goes on listening on this host's addresses: running nodes may still ask there.
-      const gone = new Map([...exchange].filter(([ip]) => !addressesHere().includes(ip)));
-      return withServers(withServers(text, gone, listenLists), exchange, sourceOptions);
-    },
+    hostPaths: [
+      ...allZones.flatMap(({ name, file }) => (name === '.' && file) || []),
+      ...inputs,
+      ...logs.filter(isInCommonDirectory),
+    ].filter(isLasting),
+    // named goes on listening on this host's addresses: running nodes may still ask there.
+    settings: (texts, hosts) =>
+      namedSettings(texts, hosts, (ip) => (addressesHere().includes(ip) ? undefined : hosts.get(ip))),
+    mainFiles: [...files.keys()].slice(0, 1).map((path) => ({ server: 'named', path })),
   };
 }
 
-function readIscSetup(): SiteConfiguration {
+function readIscSetup(): Reading {
   const files = readConfigFiles(...iscConfigurations);
   const statements = statementsOf(files);
-  const subnets = [...statements.matchAll(/\bsubnet\s+([\d.]+)\s+netmask\s+([\d.]+)/g)];
-  const isLocal = ([, net = '', mask = '']: RegExpMatchArray) =>
-    addressesHere().some((ip) => sameNetwork(ip, net, prefixLength(mask) ?? 32));
+  const subnets = statements.flatMap((statement) => iscSubnet(statement) ?? []);
+  const here = addressesHere();
+  const isServing = subnets.some(({ ip, prefix }) => here.some((own) => sameNetwork(own, ip, prefix)));
+  const leases = statements
+    .filter(({ keyword }) => keyword === 'lease-file-name')
+    .map(({ values }) => resolve('/', pathIn(unquoted(values.at(-1)))));
   return {
-    service: { name: 'dhcpd', units: dhcpUnits('isc') },
-    files: new Map([...files, ...plainFiles(iscLeases)]),
-    state: stateOf(subnets.some(isLocal), /\b(host|subnet)\s/.test(statements)),
-    places: [],
-    readdress: (text, exchange) => withEncodedServers(withServers(text, exchange), exchange),
+    files: new Map([...files, ...plainFiles([...iscLeases, ...leases])]),
+    state: stateOf(isServing, subnets.length + blocksOf(statements, 'host').length > 0),
+    places: leases.map(dirname),
+    settings: iscSettings,
+    mainFiles: [...files.keys()].slice(0, 1).map((path) => ({ server: 'dhcpd', path })),
+    partners: iscPartners(statements),
   };
 }
 
-function readKeaSetup(): SiteConfiguration {
+function readKeaSetup(): Reading {
   const files = readConfigFiles(...kea.files);
-  const statements = statementsOf(files);
-  const leases = [...statements.matchAll(/"lease-database"\s*:\s*\{[^}]*"name"\s*:\s*"(\/[^"]+)"/g)];
+  const values = keaValues(files);
+  const pathsOf = (owner: string, key: string) =>
+    membersOf(values, owner, key)
+      .map((token) => pathIn(unquoted(token)))
+      .filter((path) => path.startsWith('/'));
+  // The package's example has networks in 192.0.0.0/16.
+  const isServing = values.flatMap((value) => keaSubnet(value) ?? []).some(({ ip }) => !ip.startsWith('192.0.'));
   return {
-    service: { name: 'dhcpd', units: dhcpUnits('kea') },
     files,
-    // The package's example has networks in 192.0.0.0/16.
-    state: stateOf(/"subnet"\s*:\s*"(?!192\.0\.)[\d.]+\//.test(statements), false),
-    places: leases.map(([, file = '']) => dirname(pathIn(file))),
-    readdress: withServers,
+    state: stateOf(isServing, false),
+    places: pathsOf('lease-database', 'name').map(dirname),
+    hostPaths: [...pathsOf('hooks-libraries', 'library'), ...pathsOf('parameters', 'name')],
+    settings: keaSettings,
+    mainFiles: kea.files.flatMap((path) => dhcpServerFile(path) ?? []),
+    partners: membersOf(values, 'peers', 'url'),
   };
 }
 
-/** conserver's file keeps its addresses: they are those of trusted hosts and terminal servers. */
-function readConsoleSetup(name: 'conserver' | 'goconserver'): SiteConfiguration {
-  const { generator, idleReason: idle } = catalogue[name];
-  return {
-    service: { name, units: unitsOf(name) },
-    files: plainFiles(generator?.writes ?? []),
-    state: stateOf(idle?.() === undefined, false),
-    places: [],
-    readdress: (text, exchange) => withServers(text, exchange, /^\s*host: .*/gm),
-  };
+/** conserver's files keep their addresses: they are those of trusted hosts and terminal servers. */
+function readConserverSetup(): Reading {
+  const state = stateOf(catalogue.conserver.idleReason?.() === undefined, false);
+  return { files: readConserverFiles(), state, places: [], settings: () => [] };
 }
 
-/** conserver's file with its new text, if it names a former address or name of the management node. Throws system errors. */
-export function readdressedConserver(former: ServerReplacements): ConfigFiles {
-  return editedFiles(plainFiles([conserverFile]), (text) => withConserverHosts(text, former));
-}
-
-/** Replaces hosts in conserver's access lists, and as the master of consoles. */
-export function withConserverHosts(text: string, former: ServerReplacements): string {
-  const exchanged = (list: string) => list.replace(/[^\s,"]+/g, (host) => former.get(host.toLowerCase()) ?? host);
-  return editStatements(text, (statements) =>
-    statements.replace(/(?<=(?:^|[;{])[ \t]*(?:trusted|allowed|master))\s[^;{}]+/gm, exchanged),
-  );
+function readGoconserverSetup(): Reading {
+  const { generator, idleReason } = catalogue.goconserver;
+  const state = stateOf(idleReason?.() === undefined, false);
+  return { files: plainFiles(generator?.writes ?? []), state, places: [], settings: goconserverSettings };
 }
 
 function stateOf(isServing: boolean, isEdited: boolean): SiteConfiguration['state'] {
@@ -151,22 +169,6 @@ function plainFiles(paths: readonly string[]): ConfigFiles {
 
 function addressesHere(): string[] {
   return Object.values(networkInterfaces()).flatMap((infos = []) => infos.map(({ address }) => address));
-}
-
-/** In its leases, ISC dhcpd writes the address in a host's statement as four bytes: as text if they are printable, else in hexadecimal. */
-export function withEncodedServers(text: string, exchange: ServerReplacements): string {
-  const bytesOf = (ip: string) => ip.split('.').map(Number);
-  const hex = (ip: string) =>
-    bytesOf(ip)
-      .map((byte) => byte.toString(16).padStart(2, '0'))
-      .join(':');
-  const forms = (ip: string) => [hex(ip), `"${String.fromCharCode(...bytesOf(ip))}"`];
-  const encoded = new Map(
-    [...exchange].flatMap(([from, to]) => (isIPv4(from) ? forms(from).map((form) => [form, hex(to)] as const) : [])),
-  );
-  const exchanged = (statement: string) =>
-    statement.replace(/"[^"]*"|[\da-f]{2}(?::[\da-f]{2})+/g, (value) => encoded.get(value) ?? value);
-  return editStatements(text, (statements) => statements.replace(/\bsupersede\s[^;]*;/g, exchanged));
 }
 
 /** The files that these configurations include or name, for `outsidePlaces`. Throws system errors. */
@@ -185,13 +187,44 @@ export function configurationPlaces(
 }
 
 /** The files of a configuration that name one of the servers, with their new texts. */
-export function readdressedFiles({ files, readdress }: SiteConfiguration, exchange: ServerReplacements): ConfigFiles {
-  return editedFiles(files, (text) => readdress(text, exchange));
+export function readdressedFiles({ files, settings }: SiteConfiguration, exchange: ServerReplacements): ConfigFiles {
+  return changedFiles(files, replaceHosts(files, exchange, settings));
+}
+
+/** Why the new texts of a configuration must not be installed, if its server rejects them. Throws as readConfigFiles. */
+export async function rewriteProblem(
+  { mainFiles = [] }: SiteConfiguration,
+  rewritten: ConfigFiles,
+  deadline: Deadline,
+): Promise<string | undefined> {
+  for (const main of rewritten.size > 0 ? mainFiles : []) {
+    const own = configurationFiles(main);
+    const rejection = await rejectionOfRewrite(
+      main,
+      new Map([...rewritten].filter(([path]) => own.has(path))),
+      deadline,
+    );
+    if (rejection)
+      return `${main.server} would reject ${main.path} with the new addresses (${rejection.cause}): correct the file, and run this again`;
+  }
+  return undefined;
+}
+
+/** Like readdressedFiles. @throws Error if the server rejects the new texts. */
+export async function acceptedRewrite(
+  configuration: SiteConfiguration,
+  exchange: ServerReplacements,
+  deadline: Deadline,
+): Promise<ConfigFiles> {
+  const rewritten = readdressedFiles(configuration, exchange);
+  const problem = await rewriteProblem(configuration, rewritten, deadline);
+  if (problem) throw new Error(problem);
+  return rewritten;
 }
 
 /**
  * Replaces servers in the configuration of a unit. A running unit is stopped for the change. @throws Failure `unit-stop`, `unit-start`;
- * system errors.
+ * as acceptedRewrite; system errors.
  */
 export async function readdressUnit(
   unit: string,
@@ -201,7 +234,7 @@ export async function readdressUnit(
 ): Promise<void> {
   const current = () => siteConfigurations(site).find(({ service }) => service.units[0] === unit);
   const before = current();
-  if (!before || readdressedFiles(before, exchange).size === 0) return;
+  if (!before || (await acceptedRewrite(before, exchange, deadline)).size === 0) return;
   const running = before.service.units.filter((each) => unitProcesses(each).length > 0);
   try {
     for (const each of running) await stopUnit(each, deadline, stopMs);

@@ -1,7 +1,9 @@
 import { networkInterfaces } from 'node:os';
+import { withEdits } from '../../host/files/config-tokens';
 import { interfaceNames, splitAlias } from '../../host/network/interfaces';
 import { sameNetwork } from '../../host/network/ip-address';
 import type { OwnAddress } from '../../xcat/records/node-record';
+import { type InterfaceSetting, interfaceSettings } from './interface-settings';
 
 // A DHCP configuration names the interfaces of the node that it was made on. The next node may call them differently, or lack one.
 
@@ -11,7 +13,12 @@ export interface ConfiguredInterfaces {
   /** Their addresses on the node that made the configuration. On another node, the same name may be in another network. */
   readonly addresses?: readonly OwnAddress[];
   /** The addresses of the interfaces that were removed because that node is not in their network. */
-  readonly leftOut?: readonly OwnAddress[];
+  readonly leftOut?: readonly LeftOut[];
+}
+
+interface LeftOut extends OwnAddress {
+  /** Where the configuration had it. Missing in the records of earlier releases. */
+  readonly uses?: readonly { readonly setting: string; readonly index: number; readonly entry: string }[];
 }
 
 /** The interfaces of a node. */
@@ -24,15 +31,10 @@ export interface Interfaces {
 export interface Renaming {
   /** The new name of each interface that has one; empty for one that the node lacks. */
   readonly names: ReadonlyMap<string, string>;
-  /** Interfaces that were left out on the former node. */
-  readonly added: readonly string[];
+  /** Interfaces that were left out on the former node, with their names on this one. */
+  readonly added: readonly LeftOut[];
   readonly result: ConfiguredInterfaces;
 }
-
-/** Comment lines, then the lists of interfaces of ISC dhcpd and Kea, then the places that name a single one. */
-const parts =
-  /^[ \t]*(?:#|\/\/).*|(^[ \t]*(?:INTERFACES\w*|DHCPD6?_INTERFACE|DHCPDARGS)=.*|"interfaces"\s*:\s*\[[^\]]*\])|("interface"\s*:\s*"[^"]*"|^shared-network \S+ \{|\} # \S+ nic_end)/gm;
-const word = /[\w.-]+/g;
 
 export function interfacesHere(): Interfaces {
   const addresses = Object.entries(networkInterfaces()).flatMap(([name, infos = []]) =>
@@ -45,8 +47,7 @@ export function interfacesHere(): Interfaces {
 
 /** The interfaces of a node that these texts name. */
 export function configuredInterfaces(texts: readonly string[], node: Interfaces): ConfiguredInterfaces {
-  const named = texts.flatMap((text) => [...text.matchAll(parts)].map(([, list, single]) => list ?? single ?? ''));
-  const words = new Set(named.flatMap((part) => part.match(word) ?? []));
+  const words = new Set(texts.flatMap(interfaceSettings).flatMap(({ entries }) => entries.map(nameIn)));
   return selectInterfaces(node, (name) => words.has(name));
 }
 
@@ -67,12 +68,17 @@ export function renamingFor(
   for (const name of interfaces) {
     const networks = addresses.filter(({ nic }) => nic === name);
     const here = facing(networks);
-    if (here.includes(name) || (here.length === 0 && node.names.includes(name))) continue;
+    const isFree = node.names.includes(name) && (networks.length === 0 || !facing(addresses).includes(name));
+    if (here.includes(name) || (here.length === 0 && isFree)) continue;
     if (networks.length === 0) return undefined;
     names.set(name, here[0] ?? '');
   }
-  const added = [...new Set(facing(leftOut))];
-  const named = [...interfaces.map((name) => names.get(name) ?? name), ...added].filter(Boolean);
+  const added = leftOut.flatMap((one) =>
+    facing([one])
+      .slice(0, 1)
+      .map((nic) => ({ ...one, nic })),
+  );
+  const named = [...interfaces.map((name) => names.get(name) ?? name), ...added.map(({ nic }) => nic)].filter(Boolean);
   if (named.length === 0 && interfaces.length > 0) return undefined;
   const missing = [
     ...leftOut.filter((one) => facing([one]).length === 0),
@@ -81,26 +87,47 @@ export function renamingFor(
   return { names, added, result: { ...selectInterfaces(node, (name) => named.includes(name)), leftOut: missing } };
 }
 
-export function withRenamedInterfaces(text: string, renaming: Renaming): string {
-  return text.replace(parts, (part, list?: string, single?: string) => {
-    if (list) return renamedList(list, renaming);
-    if (!single) return part;
-    // Kea takes an empty name for none. ISC's names are only labels.
-    return single.replace(word, (name) => (renaming.names.get(name) ?? name) || (single.startsWith('"') ? '' : name));
-  });
+/** The result of a renaming, with the places in these texts from which it removes interfaces. */
+export function renamedRecord(texts: readonly string[], { names, result }: Renaming): ConfiguredInterfaces {
+  const uses = texts
+    .flatMap(interfaceSettings)
+    .flatMap(({ id, entries }) => entries.map((entry, index) => ({ setting: id, index, entry })));
+  const leftOut = (result.leftOut ?? []).map((one) =>
+    names.get(one.nic) === '' ? { uses: uses.filter(({ entry }) => nameIn(entry) === one.nic), ...one } : one,
+  );
+  return { ...result, leftOut };
 }
 
-function renamedList(list: string, { names, added }: Renaming): string {
-  const isJson = list.startsWith('"');
-  const [, head = '', content = '', tail = ''] =
-    (isJson ? /^([^[]*\[)([^\]]*)(\])$/ : /^([^=]*=)(["'][^"']*["']|\S*)(.*)$/).exec(list) ?? [];
-  const entries = content.match(isJson ? /(?<=")[\w*][^"\s]*(?=")/g : /[^\s"']+/g) ?? [];
-  // Kea's entries may end in /ADDRESS.
-  const renamed = entries.flatMap((entry) => {
-    const [name = '', ...address] = entry.split('/');
-    return names.get(name) === '' ? [] : [names.get(name) ?? name, ...address].join('/');
+export function withRenamedInterfaces(text: string, { names, added }: Renaming): string {
+  const edits = interfaceSettings(text).flatMap((setting) => {
+    const entries = setting.entries.flatMap((entry) => {
+      const name = names.get(nameIn(entry)) ?? nameIn(entry);
+      return name === '' ? [] : renamed(entry, name);
+    });
+    const returning = added.flatMap((one) => formerEntries(setting, one)).sort((one, other) => one.index - other.index);
+    for (const entry of returning) entries.splice(entry.index, setting.isList ? 0 : 1, entry.text);
+    return entries.join() === setting.entries.join() ? [] : setting.edit([...new Set(entries)]);
   });
-  const wanted = [...new Set([...renamed, ...added])];
-  if (entries.length === 0 || wanted.join() === entries.join()) return list;
-  return head + (isJson ? ` ${wanted.map((entry) => `"${entry}"`).join(', ')} ` : `"${wanted.join(' ')}"`) + tail;
+  return withEdits(text, edits);
+}
+
+/** What a setting had of an interface before it was left out. Without a record of that, it returns to its subnet and the lists for IPv4. */
+function formerEntries(
+  { id, isList, subnet, entries }: InterfaceSetting,
+  { nic, ip, uses }: LeftOut,
+): { text: string; index: number }[] {
+  if (uses)
+    return uses.flatMap(({ setting, index, entry }) => (setting === id ? { text: renamed(entry, nic), index } : []));
+  const belongs = isList
+    ? entries.length > 0 && !id.includes('6')
+    : entries.length === 0 && subnet && sameNetwork(ip, subnet.ip, subnet.prefix);
+  return belongs ? [{ text: nic, index: entries.length }] : [];
+}
+
+function nameIn(entry: string): string {
+  return entry.replace(/[\\/:].*/, '');
+}
+
+function renamed(entry: string, name: string): string {
+  return name + entry.slice(nameIn(entry).length);
 }

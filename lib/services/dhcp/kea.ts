@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { withoutComments } from '../../host/files/config-files';
+import { tokensIn } from '../../host/files/config-tokens';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { probeSocket } from '../../host/network/service-requests';
@@ -38,8 +38,9 @@ export const kea = {
    * Returns the other Kea units that are configured. xCAT writes plain JSON, whereas the packaged examples have comments and no real data.
    */
   companionUnits(): string[] {
-    const hasData = /"ddns-domains"\s*:\s*\[\s*\{|"subnet"\s*:\s*"(?!2001:db8:)/;
-    const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(withoutComments(text));
+    const hasData = /"ddns-domains":\[\{|"subnet":"(?!2001:db8:)/;
+    const compact = (content: string) => Array.from(tokensIn(content), ({ text }) => text).join('');
+    const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(compact(text));
     const configured = parts.slice(1).filter(({ file }) => isConfigured(readLocalFile(file)));
     return configured.flatMap(({ unit }) => installedUnit(unitNames(unit)) ?? []);
   },

@@ -1,23 +1,25 @@
 import {
   type ConfigFiles,
+  changedFiles,
   editedFiles,
-  editStatements,
   statementsOf,
-  withoutComments,
   writeConfigFiles,
 } from '../../host/files/config-files';
+import { blocksOf, childOf, type Statement, statementText } from '../../host/files/config-statements';
+import { type Edit, insertionAfter, unquoted } from '../../host/files/config-tokens';
 import { lineWords } from '../../host/files/text-file';
 import { namesInLine, readHosts } from '../../host/names/hosts-file';
-import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
+import { heldAddresses } from '../../host/network/addresses';
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
-import { failureCause, isInstalled, run, runOk } from '../../host/programs/run';
+import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { virtualAddressesHere } from '../../vip/state';
 import type { SiteTable } from '../../xcat/client';
+import { rejectionOfRewrite } from '../data/checkers';
 import { parseInterfaceEntries } from '../dhcp/interfaces';
 import { running } from '../running';
-import { listenLists } from './named';
-import { blocksIn, readNamedConf } from './named-conf';
+import { missingListeners, repeatedListeners, sourceOptions } from './listen-on';
+import { type Network, networkOf, readNamedConf } from './named-conf';
 
 // named sends from the host's own address, but secondaries, primaries and forwarders know the management node by a virtual one. xCAT has no
 // setting for that, and makedns -n discards every edit. So systemd runs this correction whenever named starts (see named.ts).
@@ -25,19 +27,16 @@ import { blocksIn, readNamedConf } from './named-conf';
 // The source address is set in named's configuration, because a route's `src` would also bind the host's own connections to a virtual
 // address, and NAT needs connection tracking.
 
-type Address = Pick<HeldAddress, 'ip' | 'prefix'>;
 type DnsSettings = Pick<SiteTable, 'bindConfig' | 'dnsInterfaces'>;
 
 /** Where the kernel sends packets for a network. */
-export interface Route extends Address {
+export interface Route extends Network {
   /** An address in the network that they leave through. */
   readonly via: string;
 }
 
-const sourceOptions = ['notify-source', 'transfer-source', 'query-source'];
 /** The comment that follows each statement that xcatha adds. */
 const mark = '/* xcatha */';
-const additions = /^server .*\}; \/\* xcatha \*\/\r?\n| (?:\w+-source (?:address )?)?[\d.*]+; \/\* xcatha \*\//gm;
 
 /**
  * Returns the files that must change for named to listen on the virtual addresses and send from them. With no addresses, earlier additions
@@ -45,79 +44,71 @@ const additions = /^server .*\}; \/\* xcatha \*\/\r?\n| (?:\w+-source (?:address
  */
 export function withVirtualAddresses(
   found: ConfigFiles,
-  virtual: readonly Address[],
+  virtual: readonly Network[],
   routes: readonly Route[],
-  chosen: readonly Address[] = [],
+  chosen: readonly Network[] = [],
 ): ConfigFiles {
-  const files = new Map([...found].map(([path, text]) => [path, text.replace(additions, '')]));
+  const files = withoutAdditions(found);
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));
   const statements = statementsOf(files);
-  const options = blocksIn(statements, 'options')[0]?.body ?? '';
+  const [options] = blocksOf(statements, 'options');
   const sourceOf = ({ via }: Route) => ipv4.find(({ ip, prefix }) => sameNetwork(ip, via, prefix))?.ip;
-  /** The options that the site has not set itself, globally or in `body`. */
-  const sources = (address: string, body = '') =>
+  /** The options that the site has not set itself, globally or in `server`. */
+  const sources = (address: string, server: Statement | undefined) =>
     sourceOptions
-      .filter((option) => !new RegExp(`\\b${option}\\s`).test(options + body))
+      .filter((option) => !childOf(options, option) && !childOf(server, option))
       .map((option) => `${option}${option === 'query-source' ? ' address' : ''} ${address};`);
 
-  // named uses only the most specific server statement, so the site's own get the options too.
-  const inServer = (head: string, body: string) => {
-    const route = routeTo(networkOf(head), routes);
+  // named uses only the most specific server statement. So the site's own get the options too, and ours repeat those that they hide.
+  const servers = blocksOf(statements, 'server').map((block) => ({
+    block,
+    ...networkOf(block.values.map(unquoted).join('')),
+  }));
+  const inServers = servers.flatMap((server) => {
+    const route = mostSpecific(routes, server);
     const source = route && sourceOf(route);
-    return source ? sources(source, body) : [];
-  };
-  const declared = blocksIn(statements, 'server').map(({ head }) => networkText(networkOf(head)));
-  const isAffected = (route: Route) => routes.some((outer) => sourceOf(outer) && contains(outer, route));
-  const servers = routes
-    .filter((route) => isAffected(route) && !declared.includes(networkText(route)) && sources('*').length > 0)
-    .map((route) => `server ${networkText(route)} { ${sources(sourceOf(route) ?? '*').join(' ')} }; ${mark}\n`);
-  const [main] = files.keys();
-  return editedFiles(found, (_text, path) => {
-    const listening = prependToBlocks(withoutRepeats(files.get(path) ?? '', ipv4), 'listen-on', (head, list) =>
-      missingListeners(head, list, ipv4, chosen),
-    );
-    const text = prependToBlocks(listening, 'server', inServer);
-    return path === main && servers.length > 0 ? text.replace(/\n?$/, '\n') + servers.join('') : text;
+    return prepended(server.block, source ? sources(source, server.block) : []);
   });
+  const outsideViews = servers.filter(({ block }) => !block.parent);
+  const newServers = routes
+    .filter((route) => routes.some((outer) => sourceOf(outer) && contains(outer, route)))
+    .flatMap((route) => {
+      const hidden = mostSpecific(outsideViews, route);
+      const added = sources(sourceOf(route) ?? '*', hidden?.block);
+      if (hidden?.prefix === route.prefix || added.length === 0) return [];
+      const repeated = hidden?.block.body.filter(({ keyword }) => keyword !== 'include').map(statementText) ?? [];
+      return `server ${route.ip}/${route.prefix} { ${[...added, ...repeated].join(' ')} }; ${mark}\n`;
+    });
+  const inLists = blocksOf(statements, 'listen-on').flatMap((list) => [
+    ...prepended(list, missingListeners(list, ipv4, chosen)),
+    ...repeatedListeners(list, ipv4, files),
+  ]);
+  const edited = new Map(editedFiles(files, [...inServers, ...inLists]));
+  const [main] = edited;
+  if (main && newServers.length > 0) edited.set(main[0], main[1].replace(/\n?$/, '\n') + newServers.join(''));
+  return changedFiles(found, edited);
 }
 
-/** Inserts `entries` at the beginning of each `keyword` block. */
-function prependToBlocks(text: string, keyword: string, entries: (head: string, body: string) => string[]): string {
-  return blocksIn(withoutComments(text), keyword).reduceRight((edited, { head, body, at }) => {
-    const added = entries(head, body).map((entry) => ` ${entry} ${mark}`);
-    return edited.slice(0, at) + added.join('') + edited.slice(at);
-  }, text);
+/** Inserts marked entries at the beginning of a block. */
+function prepended({ open }: Statement, entries: readonly string[]): Edit[] {
+  return open ? [insertionAfter(open, entries.map((entry) => ` ${entry} ${mark}`).join(''))] : [];
 }
 
-/** Leaves each virtual address once in a listen-on list: it may have taken the place of a host's address beside it. */
-function withoutRepeats(text: string, virtual: readonly Address[]): string {
-  return editStatements(text, (statements) =>
-    statements.replace(listenLists, (list) => {
-      const seen = new Set<string>();
-      return list.replace(/(?<=[{;/])\s*([\d.]+)\s*;/g, (entry, address: string) => {
-        const isRepeat = seen.has(address) && virtual.some(({ ip }) => ip === address);
-        seen.add(address);
-        // A line end stays: it may end a comment.
-        return isRepeat ? entry.replace(/[^\r\n]/g, '') : entry;
-      });
-    }),
-  );
-}
-
-/** Returns the entries missing from a listen-on list: the main address, the chosen ones, and those in networks where named listens. */
-function missingListeners(
-  head: string,
-  list: string,
-  virtual: readonly Address[],
-  chosen: readonly Address[],
-): string[] {
-  if (!/^(port\s+53)?$/.test(head) || /\b(any|localhost|localnets)\b/.test(list)) return [];
-  const listed: readonly string[] = list.match(/[\d.]+(?=\s*;)/g) ?? [];
-  const isServed = ({ ip, prefix }: Address) =>
-    chosen.some((one) => one.ip === ip) || listed.some((other) => sameNetwork(other, ip, prefix));
-  return virtual
-    .filter((one, index) => (index === 0 || isServed(one)) && !listed.includes(one.ip))
-    .map(({ ip }) => `${ip};`);
+function withoutAdditions(files: ConfigFiles): ConfigFiles {
+  const removals = statementsOf(files).flatMap(({ first, keyword, last, open }) => {
+    if (keyword !== 'server' && !sourceOptions.includes(keyword) && !isIPv4(keyword)) return [];
+    const content = files.get(first.path) ?? '';
+    const ending = open ? /\s*\/\* xcatha \*\/(\r?\n)?/y : /\s*\/\* xcatha \*\//y;
+    ending.lastIndex = last?.end ?? content.length;
+    if (!ending.test(content)) return [];
+    return {
+      ...first,
+      start: first.start - (content[first.start - 1] === ' ' ? 1 : 0),
+      end: ending.lastIndex,
+      text: '',
+    };
+  });
+  return editedFiles(files, removals);
 }
 
 /** The interfaces that makedns would have named listen on, on a host with these addresses and this /etc/hosts. */
@@ -128,21 +119,12 @@ export function dnsInterfacesOf(attribute: string, own: readonly string[], hosts
   return entries.find(({ whose }) => whose === undefined || names.includes(whose.toLowerCase()))?.names ?? [];
 }
 
-function routeTo(network: Address, routes: readonly Route[]): Route | undefined {
-  return routes.filter((route) => contains(route, network)).sort((one, other) => other.prefix - one.prefix)[0];
+function mostSpecific<T extends Network>(networks: readonly T[], inner: Network): T | undefined {
+  return networks.filter((outer) => contains(outer, inner)).sort((one, other) => other.prefix - one.prefix)[0];
 }
 
-function contains(outer: Address, inner: Address): boolean {
+function contains(outer: Network, inner: Network): boolean {
   return outer.prefix <= inner.prefix && sameNetwork(outer.ip, inner.ip, outer.prefix);
-}
-
-function networkOf(text: string): Address {
-  const [ip = '', prefix = 32] = (text === 'default' ? '0.0.0.0/0' : text).split('/');
-  return { ip, prefix: Number(prefix) };
-}
-
-function networkText({ ip, prefix }: Address): string {
-  return `${ip}/${prefix}`;
 }
 
 /** The routes in the output of `ip -json -4 route`, with the loopback network. Of several for one network the kernel lists the best first. */
@@ -150,7 +132,10 @@ export function routesIn(json: string): Route[] {
   const listed: { dst: string; gateway?: string; prefsrc?: string }[] = JSON.parse(json || '[]');
   return [...listed, { dst: '127.0.0.0/8' }]
     .filter(({ dst }, index, all) => all.findIndex((other) => other.dst === dst) === index)
-    .map(({ dst, gateway, prefsrc }) => ({ ...networkOf(dst), via: prefsrc ?? gateway ?? networkOf(dst).ip }));
+    .map(({ dst, gateway, prefsrc }) => {
+      const network = networkOf(dst === 'default' ? '0/0' : dst);
+      return { ...network, via: prefsrc ?? gateway ?? network.ip };
+    });
 }
 
 /** Returns the files that `correctDnsConfiguration` would write. @throws Failure as runOk; system errors. */
@@ -172,13 +157,11 @@ export async function dnsCorrections(site: DnsSettings, deadline: Deadline): Pro
 export async function correctDnsConfiguration(site: DnsSettings, deadline: Deadline): Promise<string[]> {
   const corrected = await dnsCorrections(site, deadline);
   if (corrected.size === 0) return [];
-  const found = readNamedConf(site);
-  const [main = ''] = found.keys();
+  const [main = ''] = readNamedConf(site).keys();
+  const rejection = await rejectionOfRewrite({ server: 'named', path: main }, corrected, deadline);
+  if (rejection) return [`${main} is left as it is, without the virtual addresses: ${rejection.cause}`];
   await writeConfigFiles(corrected);
-  const verdict = isInstalled('named-checkconf') ? await run('named-checkconf', [main], { deadline }) : undefined;
-  if (!verdict?.code) return [...corrected.keys()].map((path) => `updated the virtual addresses in ${path}`);
-  await writeConfigFiles(new Map([...found].filter(([path]) => corrected.has(path))));
-  return [`${main} is left as it is, without the virtual addresses: ${failureCause(verdict)}`];
+  return [...corrected.keys()].map((path) => `updated the virtual addresses in ${path}`);
 }
 
 /** Run by named's unit as ExecStartPre. */

@@ -1,18 +1,15 @@
 import { dirname, resolve } from 'node:path';
-import { type ConfigFiles, pathIn, readConfigFiles, statementsOf } from '../../host/files/config-files';
-import { readLocalFile } from '../../host/files/local-file';
-import { attempt } from '../../ocf/failure';
+import { type ConfigFiles, pathIn, readConfigFiles, readIncluding, statementsOf } from '../../host/files/config-files';
+import { blocksOf, childOf, type Statement } from '../../host/files/config-statements';
+import { unquoted } from '../../host/files/config-tokens';
 import type { SiteTable } from '../../xcat/client';
+import { namedConfigurations } from './main-files';
 
 // Parses the parts of named's configuration that xcatha needs.
 
-/** A statement with braces. */
-export interface Block {
-  /** The text between the keyword and the opening brace. */
-  readonly head: string;
-  readonly body: string;
-  /** The position of the body. */
-  readonly at: number;
+export interface Network {
+  readonly ip: string;
+  readonly prefix: number;
 }
 
 export interface Zone {
@@ -30,77 +27,96 @@ export interface Zone {
 export const stockZones =
   /^(\.|localhost(\.localdomain)?\.|(0|255|(1\.0\.0\.|0\.0\.)?127)\.in-addr\.arpa\.|[01](\.0){30,31}\.ip6\.arpa\.)$/;
 
-/** The files that makedns may have written. */
-export function namedConfigurations({ bindConfig }: Pick<SiteTable, 'bindConfig'>): string[] {
-  return bindConfig === undefined ? ['/etc/named.conf', '/etc/bind/named.conf'] : [bindConfig];
-}
-
-/** Throws system errors. */
+/** Throws as readConfigFiles. */
 export function readNamedConf(site: Pick<SiteTable, 'bindConfig'>): ConfigFiles {
   return readConfigFiles(...namedConfigurations(site));
 }
 
-/** The blocks of one keyword, at any depth, in a text without comments. */
-export function blocksIn(statements: string, keyword: string): Block[] {
-  const heads = statements.matchAll(new RegExp(`(?<![\\w"./-])${keyword}(?![\\w-])([^;{}]*)\\{`, 'g'));
-  return [...heads].map(({ 0: whole, 1: head = '', index }) => {
-    const at = index + whole.length;
-    let end = at;
-    for (let depth = 1; end < statements.length; end++) {
-      if (statements[end] === '{') depth++;
-      if (statements[end] === '}' && --depth === 0) break;
-    }
-    return { head: head.trim(), body: statements.slice(at, end), at };
-  });
-}
-
 export function zonesIn(files: ConfigFiles): Zone[] {
-  const directory = workingDirectory(files);
-  return blocksIn(statementsOf(files), 'zone').map(({ head, body }) => {
-    const file = /(?<![\w-])file\s+"([^"]+)"/.exec(body)?.[1];
-    const updaters = blocksIn(body, 'allow-update')[0]?.body ?? 'none';
+  const statements = statementsOf(files);
+  const directory = workingDirectory(files, statements);
+  const [options] = blocksOf(statements, 'options');
+  const updaters = new Map(blocksOf(statements, 'allow-update').map(({ parent, body }) => [parent, body]));
+  return blocksOf(statements, 'zone').map((zone) => {
+    const file = valueIn(zone, 'file');
+    const isPrimary = /^(master|primary)$/i.test(valueIn(zone, 'type'));
+    const inherited = isPrimary ? (updaters.get(zone.parent) ?? updaters.get(options)) : [];
+    const allowed = updaters.get(zone) ?? inherited ?? [];
     return {
-      name: absoluteName(nameIn(head)),
-      file: file && pathIn(resolve(directory, file)),
-      isPrimary: /\btype\s+(master|primary)\b/.test(body),
-      isWritten: !/^\s*none\b/.test(updaters) || /\b(update-policy|masters|primaries|dnssec-policy)\b/.test(body),
-      updateKeys: [...updaters.matchAll(/\bkey\s+"?([\w.-]+)/g)].map(([, key = '']) => key),
+      name: absoluteName(unquoted(zone.values[0])),
+      file: file ? resolve(directory, pathIn(file)) : undefined,
+      isPrimary,
+      isWritten:
+        allowed.some(({ first }) => unquoted(first).toLowerCase() !== 'none') ||
+        ['update-policy', 'masters', 'primaries', 'dnssec-policy'].some((keyword) => childOf(zone, keyword)),
+      updateKeys: allowed
+        .flatMap((entry) => (entry.keyword === '{' ? entry.body : entry))
+        .flatMap(({ keyword, values }) => (keyword === 'key' ? unquoted(values[0]).toLowerCase() : [])),
     };
   });
 }
 
-/** Returns the files that these zones read through $INCLUDE, at any depth. Throws system errors. */
+/** Returns the files that these zones read through $INCLUDE, at any depth. Throws as readConfigFiles. */
 export function zoneIncludes(zones: readonly Zone[], files: ConfigFiles): string[] {
-  const own = zones.flatMap(({ file }) => file ?? []);
-  const found = new Set(own);
-  // The iteration includes the paths that it adds.
-  for (const path of found) {
-    const text = attempt(() => readLocalFile(path, 'latin1'), 'EISDIR') ?? '';
-    for (const [, quoted, plain = ''] of text.matchAll(/^\$INCLUDE\s+(?:"([^"]+)"|([^\s;]+))/gim))
-      found.add(pathIn(resolve(workingDirectory(files), quoted ?? plain)));
-  }
-  return [...found].filter((path) => !own.includes(path));
+  const directory = workingDirectory(files);
+  const own = new Set(zones.flatMap(({ file }) => file ?? []));
+  const includesOf = (text: string) =>
+    [...text.matchAll(/^\$INCLUDE\s+(?:"([^"]+)"|([^\s;]+))/gim)].map(([, quoted, plain = '']) =>
+      resolve(directory, pathIn(quoted ?? plain)),
+    );
+  return Array.from(readIncluding([...own], includesOf), ([path]) => path).filter((path) => !own.has(path));
 }
 
-export function workingDirectory(files: ConfigFiles): string {
+/** What named uses beside its zones: the directories that hold its state, its log files, and what it only needs to find. */
+export function furtherPaths(files: ConfigFiles): Record<'places' | 'logs' | 'inputs', string[]> {
+  const statements = statementsOf(files);
+  const directory = workingDirectory(files, statements);
+  const pathsOf = (keywords: readonly string[], block?: string) =>
+    statements
+      .filter(({ keyword, parent }) => keywords.includes(keyword) && (!block || parent?.keyword === block))
+      .map(({ values }) => resolve(directory, pathIn(unquoted(values[0]))));
+  return {
+    places: [
+      ...pathsOf(['key-directory', 'managed-keys-directory', 'new-zones-directory']),
+      ...pathsOf(['journal']).map(dirname),
+    ],
+    logs: pathsOf(['file'], 'channel'),
+    inputs: [directory, ...pathsOf(['key-file', 'cert-file', 'ca-file', 'dhparam-file', 'tkey-gssapi-keytab'])],
+  };
+}
+
+export function workingDirectory(files: ConfigFiles, statements = statementsOf(files)): string {
   const [main = '/'] = files.keys();
-  return /(?<![\w-])directory\s+"([^"]+)"/.exec(statementsOf(files))?.[1] ?? dirname(main);
+  return resolve('/', pathIn(valueIn(blocksOf(statements, 'options')[0], 'directory')) || dirname(main));
 }
 
-/** The keys by name, each as nsupdate's command `key` takes it. */
+/** The keys by name in lower case, each as nsupdate's command `key` takes it. */
 export function keysIn(files: ConfigFiles): Map<string, string> {
   return new Map(
-    blocksIn(statementsOf(files), 'key').map(({ head, body }) => {
-      const value = (option: string) => new RegExp(`\\b${option}\\s+"?([^";]+)`).exec(body)?.[1];
-      return [nameIn(head), `${value('algorithm')}:${nameIn(head)} ${value('secret')}`];
+    blocksOf(statementsOf(files), 'key').map((key) => {
+      const name = unquoted(key.values[0]).toLowerCase();
+      return [name, `${valueIn(key, 'algorithm')}:${name} ${valueIn(key, 'secret').replace(/\s/g, '')}`];
     }),
   );
+}
+
+/** The general forwarders, except those on another port. */
+export function forwardersIn(files: ConfigFiles): string[] {
+  const list = childOf(blocksOf(statementsOf(files), 'options')[0], 'forwarders');
+  return list?.values.length === 0 ? list.body.flatMap(({ first, values }) => (values[0] ? [] : first.text)) : [];
 }
 
 export function absoluteName(name: string): string {
   return name.toLowerCase().replace(/\.?$/, '.');
 }
 
-function nameIn(head: string): string {
-  return /[^"\s]+/.exec(head)?.[0] ?? '';
+/** An address or a network, which may be abbreviated as in 10/8. */
+export function networkOf(text: string): Network {
+  const [ip = '', prefix = 32] = text.split('/');
+  return { ip: `${ip}.0.0.0`.split('.', 4).join('.'), prefix: Number(prefix) };
+}
+
+/** The value of a statement in a block; empty if there is none. */
+function valueIn(block: Statement | undefined, keyword: string): string {
+  return childOf(block, keyword)?.values.map(unquoted).join('') ?? '';
 }

@@ -6,7 +6,7 @@ import { Failure } from '../../ocf/failure';
 import { currentAttachments } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
 import { hookCommand, runBy, type Service } from '../service';
-import { namedConfigurations } from './named-conf';
+import { namedConfigurations } from './main-files';
 import type { ZoneAnswer } from './own-zone';
 
 const configurations = namedConfigurations({});
@@ -17,10 +17,6 @@ const debianOptions = '/etc/bind/named.conf.options';
 const answerLimitMs = 8000;
 /** How long to wait at most for the zones to load, ms. */
 const loadingMs = 2000;
-
-/** The options that name the node's own addresses. Other address lists belong to the administrator. */
-export const listenLists = /\blisten-on\b(?!-)[^{;]*\{[^}]*\}/g;
-export const sourceOptions = /\b(?:notify|transfer|query)-source\s[^;]*;/g;
 
 export const named: Service = {
   ...runBy({ debian: ['named', 'bind9'], redHat: ['named'], suse: ['named'], unknown: ['named', 'bind9'] }),
@@ -38,8 +34,6 @@ export const named: Service = {
     files,
     // With site.dnsinterfaces, xCAT writes the addresses of its own node there.
     namesNode: configurations,
-    serversIn: sourceOptions,
-    listenersIn: listenLists,
     accounts: ['bind', 'named'],
   },
   dataAt: (site) => ({

@@ -68,7 +68,7 @@ export async function adaptedFiles(
   const hosts = await formerHostsFor(master, roleState);
   const adapted = Object.entries(accepted.files).map(([path, former]) => {
     const text = withRenamedInterfaces(former, renaming);
-    return [path, data.namesNode?.includes(path) ? afterMove(text, hosts, data) : text];
+    return [path, data.namesNode?.includes(path) ? afterMove(text, hosts, name) : text];
   });
   return Object.fromEntries(adapted);
 }

@@ -23,8 +23,10 @@ import {
   type Verdict,
   verdictOf,
 } from '../data/checkers';
+import { iscConfigurations } from '../dhcp/isc-conf';
 import { kea } from '../dhcp/kea';
-import { namedConfigurations, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
+import { namedConfigurations } from '../dns/main-files';
+import { readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 
 /** The files that configure a service and follow the active node. Leases and zone data are not among them. */
@@ -85,7 +87,7 @@ export function serveConfiguration(request: string): string {
 function mainFilesOf(service: ServiceInstance, site: SiteTable): ServerFile[] {
   const firstOf = (paths: readonly string[]) => paths.find((path) => existsSync(path)) ?? paths[0] ?? '';
   if (service.name === 'named') return [{ server: 'named', path: firstOf(namedConfigurations(site)) }];
-  if (isIscDhcpd(service)) return [{ server: 'dhcpd', path: firstOf(['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf']) }];
+  if (isIscDhcpd(service)) return [{ server: 'dhcpd', path: firstOf(iscConfigurations) }];
   if (service.name !== 'dhcpd') return [];
   const inUse = [...service.units.slice(0, 1), ...kea.companionUnits()];
   return kea.files

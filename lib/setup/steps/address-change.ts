@@ -21,7 +21,7 @@ import { clusterAtRest, queryCib } from '../../pacemaker/access';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite, saveSite } from '../../role-state/saved-site';
 import { reloadConserverIfChanged } from '../../services/consoles';
-import { readdressedConserver } from '../../services/data/site-configuration';
+import { readdressedConserver } from '../../services/data/console-conf';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import { readNamedConf } from '../../services/dns/named-conf';
 import { labelOf, moveOwnRecords } from '../../services/dns/own-records';
@@ -30,7 +30,13 @@ import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../se
 import { filesNamingHosts } from '../../site/facts/unshared-paths';
 import { listText, sampleText } from '../../site/finding';
 import { Journal } from '../../site/journal';
-import { readdressRunning, runningConfigurations } from '../../steps/readdress';
+import {
+  mentionsPlan,
+  readdressPlan,
+  readdressProblems,
+  readdressRunning,
+  runningConfigurations,
+} from '../../steps/readdress';
 import { isActiveHere, type SetupContext, type Step, type StepIo, StepPlan } from '../../steps/step';
 import { virtualAddressesHere } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';
@@ -45,7 +51,6 @@ import { attributes } from './attributes';
 import { putCfgloc } from './database';
 import { policy } from './policy';
 import { register } from './register';
-import { readdressPlan } from './service-data';
 
 // Changes the main virtual address and its name on the active node (--change-address). Until the group restarts with the new address, the
 // cluster has both, so the pair serves and can fail over wherever the run is interrupted.
@@ -96,12 +101,15 @@ const newAddress: Step<Change> = {
     if (obstacle) return StepPlan.impossible(obstacle);
     const site = await readSite(Deadline.in(limitMs));
     const exchange = formerReplacements(from, to, site.domain);
+    const running = runningConfigurations(site);
+    const problems = await readdressProblems(running, exchange);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     const plan = StepPlan.todo(
       ...(from.ip === to.ip ? [] : [`add the resource ${addressResourceId(to.ip)} until the group has that address`]),
       ...(from.ip === to.ip || database === 'sqlite'
         ? []
         : [`make ${database} listen on ${to.ip}, and grant xCAT access from there`]),
-      ...runningConfigurations(site).flatMap((one) => readdressPlan(one, exchange)),
+      ...running.flatMap((one) => [...readdressPlan(one, exchange), ...mentionsPlan(one, exchange)]),
       'update the running DNS and DHCP servers',
     );
     return { ...plan, warnings: await leftoverWarnings(context, site) };

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { hasUnrecordedAddress } from '../../features/extra-vips/steps';
 import { resolveLinks } from '../../host/files/atomic-file';
-import { changedStatements } from '../../host/files/changed-statements';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
 import type { Attachment } from '../../host/storage/attachment';
@@ -13,7 +12,8 @@ import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
 import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';
 import { dropDataRecords, recordGenerated } from '../../services/data/record';
-import { readdressedFiles, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
+import { replaceHostsInText } from '../../services/data/settings';
+import { acceptedRewrite, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
 import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
 import { dnsCorrections } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
@@ -24,7 +24,13 @@ import { ownSite } from '../../site/facts/site-table';
 import { sampleText } from '../../site/finding';
 import { stopServices } from '../../site/local-services';
 import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../steps/copy';
-import { readdressRunning, runningConfigurations } from '../../steps/readdress';
+import {
+  mentionsPlan,
+  readdressPlan,
+  readdressProblems,
+  readdressRunning,
+  runningConfigurations,
+} from '../../steps/readdress';
 import {
   isActiveHere,
   needsActivation,
@@ -68,13 +74,15 @@ export const serviceData: Step<Memo> = {
     const site = await ownSite();
     const exchange = await exchangeFor(context, site);
     const kept = siteConfigurations(site).filter((one) => isKept(one, site));
+    const problems = await readdressProblems(kept, exchange);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     const movesDns = site.master !== context.address.ip && kept.some(({ service }) => service.name === 'named');
     const plan = StepPlan.todo(
       'stop xcatd, DHCP and DNS until the cluster starts them',
       ...kept.map(
         ({ service }) => `keep the configuration of ${service.units[0]}: ${pathsOf(service, context).join(', ')}`,
       ),
-      ...kept.flatMap((one) => readdressPlan(one, exchange)),
+      ...kept.flatMap((one) => [...readdressPlan(one, exchange), ...mentionsPlan(one, exchange)]),
       ...(movesDns ? dnsNotes(context) : []),
       `the first start generates ${kept.length > 0 ? 'any other' : 'the'} configuration from xCAT's tables`,
     );
@@ -95,12 +103,6 @@ export const serviceData: Step<Memo> = {
     await removeCopies(memo);
   },
 };
-
-export function readdressPlan(configuration: SiteConfiguration, exchange: ServerReplacements): string[] {
-  return [...readdressedFiles(configuration, exchange)].map(
-    ([path, text]) => `replace the address in ${path}: ${changedStatements(configuration.files.get(path) ?? '', text)}`,
-  );
-}
 
 function dnsNotes({ address, node }: SetupContext): string[] {
   return [
@@ -173,8 +175,9 @@ async function copyAll(
   const places = serviceAttachments(services, directory);
   await copyDirectories(places, roleState.deadline, work);
   for (const one of kept) {
-    await writeConfigFiles(inCopies(readdressedFiles(one, exchange), [...places, ...attachments]));
-    await recordGenerated(one.service, roleState, (text) => one.readdress(text, exchange));
+    const rewritten = await acceptedRewrite(one, exchange, roleState.deadline);
+    await writeConfigFiles(inCopies(rewritten, [...places, ...attachments]));
+    await recordGenerated(one.service, roleState, (text) => replaceHostsInText(text, exchange, one.settings));
   }
   await saveConsoleServer(roleState, consoleServerAmong(services, work.context));
   for (const { service } of all.filter((one) => !kept.includes(one))) {
@@ -240,6 +243,8 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
   const site = await readSavedSite(roleStateIn(context.directory, deadline));
   const exchange = await exchangeFor(context, site);
   const running = runningConfigurations(site);
+  const problems = await readdressProblems(running, exchange);
+  if (problems.length > 0) return StepPlan.impossible(...problems);
   const plan = running.flatMap((one) => {
     const changes = readdressPlan(one, exchange);
     return changes.length > 0 ? [...changes, `restart ${one.service.units[0]}`] : [];
@@ -249,5 +254,6 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
     (hasUnrecordedAddress(context) || (await dnsCorrections(site, deadline)).size > 0)
   )
     plan.push('have named listen on the virtual addresses, send from them, and know their names');
-  return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('it names no single host');
+  if (plan.length === 0) return StepPlan.done('it names no single host as a server');
+  return StepPlan.todo(...plan, ...running.flatMap((one) => mentionsPlan(one, exchange)));
 }

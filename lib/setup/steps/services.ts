@@ -54,6 +54,7 @@ import { findingText } from '../../site/finding';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
 import { savedProgress } from '../../site/removal-progress';
 import { managedUnitStarters } from '../../site/rules/unit-starters';
+import { mentionsPlan, runningConfigurations } from '../../steps/readdress';
 import {
   isActiveHere,
   isSuperseded,
@@ -65,6 +66,7 @@ import {
   type StepIo,
   StepPlan,
 } from '../../steps/step';
+import { attachedSet } from '../../xcat/attached';
 import { readSite, type SiteTable } from '../../xcat/client';
 import { attachmentsOf, xcatdUnit } from '../../xcat/layout';
 import { localSet } from '../../xcat/records/local-set';
@@ -256,12 +258,15 @@ export const keepServicesRunning: RemovalStep = {
   id: 'own-services',
   title: ({ node }) => `DNS, DHCP and consoles use the address of ${node}`,
 
-  async check({ takesData }) {
-    if (!takesData) return StepPlan.unneeded('xCAT does not stay on this node');
+  async check(context) {
+    if (!context.takesData) return StepPlan.unneeded('xCAT does not stay on this node');
     return StepPlan.todo(
       'keep the /etc/hosts entries, the configuration of makentp, and the root ssh key that compute nodes accept',
       'save a file that loses content by that as NAME.xcatha-before',
       'keep the configuration, zones and leases of DNS, DHCP and consoles, and replace the virtual addresses in them',
+      ...(await remainingMentions(context).catch((error: unknown) => [
+        `look there for other mentions of them: ${messageOf(error)}`,
+      ])),
       "start the services in use, with the cluster's settings of their units, and enable them at boot",
     );
   },
@@ -291,6 +296,14 @@ export const keepServicesRunning: RemovalStep = {
     }
   },
 };
+
+/** The settings that will still name a virtual address. They can be read only while the shared data is attached. */
+async function remainingMentions(context: RemovalContext): Promise<string[]> {
+  if (!attachedSet()) return [];
+  const site = await readSavedSite(roleStateIn(context.directory, Deadline.in(limitMs)));
+  const addressing = await ownAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
+  return addressing ? runningConfigurations(site).flatMap((one) => mentionsPlan(one, addressing.exchange)) : [];
+}
 
 /**
  * Restores the services of this node: those that started at boot do so again, those that ran are started, others are stopped. Those that

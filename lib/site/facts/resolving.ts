@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { statementsOf } from '../../host/files/config-files';
 import { namesIn, readLocalFile } from '../../host/files/local-file';
 import { isGivenToResolved, nameserversOf, resolvFile } from '../../host/names/resolver';
 import type { HeldAddress } from '../../host/network/addresses';
@@ -11,7 +10,7 @@ import { commandLine, programName } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
-import { blocksIn, readNamedConf } from '../../services/dns/named-conf';
+import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
 import { isEnabled, type SiteTable } from '../../xcat/client';
 import { readOwnTable } from './site-table';
 
@@ -41,7 +40,7 @@ export async function resolvingFacts(
   if (!primary) return undefined;
   const reachesNamed = async (server?: string) => (await primaryServerOf(domain, server, deadline)) === primary;
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));
-  const forwarders = forwardersOf(site).filter(isHere);
+  const forwarders = forwardersIn(readNamedConf(site)).filter(isHere);
   // dnsmasq prefers whichever of its servers has been the fastest, so a query shows this loop only now and then.
   const isListed = nameserversOf(readLocalFile(resolvFile) ?? '').includes(ip);
   const loops = isListed ? await resolvConfReaders(forwarders, deadline) : [];
@@ -61,7 +60,7 @@ export async function loopWarnings(site: SiteTable, keepsNamedConf: boolean, dea
   if (site.externalDns) return [];
   const rows = keepsNamedConf ? [] : await readOwnTable('site', deadline).catch(() => []);
   const ofTable = wordsOf(rows.filter(isEnabled).find(({ key }) => key === 'forwarders')?.value);
-  return (await resolvConfReaders(keepsNamedConf ? forwardersOf(site) : ofTable, deadline)).map(
+  return (await resolvConfReaders(keepsNamedConf ? forwardersIn(readNamedConf(site)) : ofTable, deadline)).map(
     (forwarder) =>
       `named forwards to the dnsmasq at ${forwarder}, which will find the virtual address in ${resolvFile} and forward back, so queries for outside names can time out; ${loopAdvice}`,
   );
@@ -88,11 +87,4 @@ function readsResolvConf(pid: number): boolean {
   const settings = [...options, ...files.map((file) => attempt(() => readLocalFile(file), 'EISDIR'))].join('\n');
   const named = [...settings.matchAll(/^\s*resolv-file\s*[= ]\s*(\S+)/gm)].map(([, file]) => file);
   return !/^\s*no-resolv\b/m.test(settings) && (named.length === 0 || named.includes(resolvFile));
-}
-
-/** named's general forwarders, except those on another port. */
-function forwardersOf(site: SiteTable): string[] {
-  const [options] = blocksIn(statementsOf(readNamedConf(site)), 'options');
-  const [list] = blocksIn(options?.body ?? '', 'forwarders');
-  return list?.head === '' ? list.body.split(';').flatMap((entry) => /^\s*(\S+)\s*$/.exec(entry)?.[1] ?? []) : [];
 }

@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
+import { requireDepth } from '../../host/files/config-files';
 import { expandGlob, realPath } from '../../host/files/path-lookup';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
 import { attempt, messageOf } from '../../ocf/failure';
@@ -31,7 +32,7 @@ export function namedFiles(
   const followed = new Set<string>();
 
   /** At any depth, a relative include is below the directory `base` of the outermost file. */
-  const add = (file: NamedFile, base: string): void => {
+  const add = (file: NamedFile, base: string, depth = 0): void => {
     files.push(file);
     const { path, kind, environment = '' } = file;
     const key = [path, kind, base, environment, file.isRequired].join('\0');
@@ -39,6 +40,7 @@ export function namedFiles(
     followed.add(key);
     let text: string;
     try {
+      requireDepth(path, depth);
       text = decodeText(readSmallFile(path).bytes);
     } catch (error) {
       unread.add(messageOf(error));
@@ -56,7 +58,7 @@ export function namedFiles(
       const found = expandGlob(name, skipped);
       const isPattern = found[0] !== name;
       for (const match of found.filter((one) => !isPattern || isSynclist || isFile(one, skipped)))
-        add({ ...named, path: match, isRequired: file.isRequired && !isPattern }, base);
+        add({ ...named, path: match, isRequired: file.isRequired && !isPattern }, base, depth + 1);
     }
   };
 

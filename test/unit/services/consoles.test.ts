@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { withTrusted } from '../../../lib/services/consoles';
-import { withConserverHosts } from '../../../lib/services/data/site-configuration';
+import { conserverSettings } from '../../../lib/services/data/console-conf';
+import { replaceHostsInText } from '../../../lib/services/data/settings';
 
 const file = (access: string) => `access * {\n${access}}\ndefault * {\n  master localhost;\n}\n`;
 
@@ -22,5 +23,5 @@ test('a former address and name are replaced in access lists and as master, and 
   const text = (ip: string, name: string) =>
     `${file(`  trusted ${ip};\n  # trusted xcatmn;\n  trusted 10.0.0.100,xcatmn-bmc,${name}; allowed mn1 ${ip};\n`)}` +
     `console xcatmn { master ${name}; host 10.0.0.10; exec ssh master xcatmn; }\n`;
-  t.equal(withConserverHosts(text('10.0.0.10', 'XCATmn'), former), text('10.0.0.11', '10.0.0.11'));
+  t.equal(replaceHostsInText(text('10.0.0.10', 'XCATmn'), former, conserverSettings), text('10.0.0.11', '10.0.0.11'));
 });

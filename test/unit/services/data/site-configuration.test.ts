@@ -4,11 +4,13 @@ import {
   readdressedFiles,
   siteConfigurations,
 } from '../../../../lib/services/data/site-configuration';
+import { mentionsPlan, readdressPlan, readdressProblems } from '../../../../lib/steps/readdress';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
+import { hosts } from './rewrite-samples';
 
 const site = { ...unknownSite, domain: 'xl.test' };
-const units = ['named', 'isc-dhcp-server', 'kea-dhcp4-server'];
+const units = ['named', 'isc-dhcp-server', 'kea-dhcp4-server', 'conserver'];
 
 function configurations(t: Test, files: Readonly<Record<string, string>>) {
   const unitFiles = units.map((unit) => [`/usr/lib/systemd/system/${unit}.service`, '[Service]\n']);
@@ -16,7 +18,10 @@ function configurations(t: Test, files: Readonly<Record<string, string>>) {
   return siteConfigurations(site);
 }
 
-const states = (t: Test, files: Readonly<Record<string, string>>) => configurations(t, files).map(({ state }) => state);
+const states = (t: Test, files: Readonly<Record<string, string>>) =>
+  configurations(t, files)
+    .slice(0, 3)
+    .map(({ state }) => state);
 
 test('what the packages install is not carried', async (t) => {
   const files = {
@@ -90,5 +95,72 @@ test('only what names the host changes', async (t) => {
   t.same(
     Object.fromEntries(found.flatMap((one) => [...readdressedFiles(one, exchange)])),
     files('10.0.0.100', '0a:00:00:64', '64:41:41:01'),
+  );
+});
+
+const pathsOf = (t: Test, files: Readonly<Record<string, string>>) =>
+  configurationPlaces(configurations(t, files), site).map(({ path }) => path);
+
+test("named's includes are relative to its directory, and may have wildcards anywhere", async (t) => {
+  const included = { '/srv/more.conf': 'ZONE "xl.test" { };', '/srv/a/z.conf': '', '/srv/z1.conf': '' };
+  const conf = 'options { Directory "/srv"; }; include "more.conf"; INCLUDE "/srv/*/z.conf"; include "z[0-9].conf";';
+  t.same(
+    pathsOf(t, { '/etc/named.conf': conf, '/etc/more.conf': '', '/srv/zz.conf': '', ...included }),
+    Object.keys(included),
+  );
+});
+
+test("logs, keys, journals, leases and conserver's includes are shared; a log in /var/log is needed on each host", async (t) => {
+  const found = configurations(t, {
+    '/etc/named.conf': `options { directory "/var/named"; key-directory "/srv/keys"; };
+      logging { channel a { file "/var/log/dns/a" versions 3; }; channel b { file "/var/log/b"; }; channel c { file "/dev/null"; }; };
+      zone "xl.test" { journal "/srv/journals/xl"; };`,
+    '/etc/dhcpd.conf': 'lease-file-name "/srv/dhcp/leases"; subnet 10.0.0.0 netmask 255.0.0.0 { }',
+    '/etc/conserver.cf': '# include /srv/old.cf\n#include /srv/racks.cf\n',
+    '/srv/racks.cf': 'console a { }',
+    '/srv/old.cf': '',
+  });
+  t.same(
+    configurationPlaces(found, site).map(({ path }) => path),
+    ['/srv/keys', '/srv/journals', '/var/log/dns', '/srv/dhcp', '/srv/racks.cf'],
+  );
+  t.same(found[0]?.hostPaths, ['/var/named', '/var/log/b']);
+});
+
+test('the plan counts the settings that change, and lists the other mentions of a host with their lines', async (t) => {
+  const found = configurations(t, {
+    '/etc/named.conf': 'options { listen-on { 10.0.0.2; }; notify-source 10.0.0.1;\nallow-transfer { 10.0.0.2; }; };',
+    '/etc/dhcpd.conf': `option ntp-servers mn1, mn2; next-server mn1; # mn2
+      option routes 24, 10,9,0, 10,0,0,1;
+      host mn2 { fixed-address 10.0.0.2; next-server mn1; filename "https://root:secret@MN1.c.test/"; }
+      option vendor 1:4:a:0:0:2; option other 110,0,0,1;`,
+    '/etc/kea/kea-dhcp4.conf': `{ "comment": "mn1", "option-data": [ { "data": "10.0.0.1", "code": 3 },
+      { "code": 252, "data": "http://mn1/" }, { "code": 121, "data": "180A09000A000001" } ] }`,
+  });
+  t.same(
+    found.flatMap((one) => [...readdressPlan(one, hosts), ...mentionsPlan(one, hosts)]),
+    [
+      'replace the address in /etc/named.conf: listen-on, notify-source',
+      'leave unchanged in /etc/named.conf, for you to review: 10.0.0.2 in allow-transfer (line 2)',
+      'replace the address in /etc/dhcpd.conf: ntp-servers, next-server (2)',
+      'leave unchanged in /etc/dhcpd.conf, for you to review: 10.0.0.1 in routes (line 2), mn1.c.test in filename (line 3) and 10.0.0.2 in vendor (line 4)',
+      'replace the address in /etc/kea/kea-dhcp4.conf: routers, option 252',
+      'leave unchanged in /etc/kea/kea-dhcp4.conf, for you to review: 10.0.0.1 in option 121 (line 2)',
+    ],
+  );
+});
+
+test('a host that is a DHCP failover peer is refused, and never replaced', async (t) => {
+  const found = configurations(t, {
+    '/etc/dhcpd.conf': 'Failover peer "f" { primary; address 10.0.0.9;\npeer address MN2; }',
+    '/etc/kea/kea-dhcp4.conf': '{ "high-availability": [ { "peers": [ { "url": "http://10.0.0.1:8000/" } ] } ] }',
+  });
+  t.match(await readdressProblems(found, hosts), [
+    /^\/etc\/dhcpd.conf \(line 2\) makes mn2 a DHCP failover peer.*remove/,
+    /kea-dhcp4.conf \(line 1\) makes 10.0.0.1/,
+  ]);
+  t.same(
+    found.flatMap((one) => [...readdressedFiles(one, hosts)]),
+    [],
   );
 });

@@ -1,9 +1,20 @@
 import { test } from 'tap';
 import { withVirtualAddresses } from '../../../../lib/services/dhcp/configuration';
+import { isKeaText } from '../../../../lib/services/dhcp/kea-conf';
 
 const address = (ip: string) => ({ ip, prefix: 24 });
 const virtual = ['10.0.0.100', '10.1.0.100'].map(address);
 const held = ['10.0.0.1', '10.0.0.100', '10.0.0.7', '10.1.0.1', '10.1.0.100', '10.2.0.1'].map(address);
+
+function corrected(text: string, addresses = virtual) {
+  const { files, faults } = withVirtualAddresses(
+    isKeaText(text) ? 'kea' : 'isc',
+    new Map([['/main', text]]),
+    addresses,
+    held,
+  );
+  return { text: files.get('/main') ?? text, faults };
+}
 
 const subnet = (net: string, server: string, identifier?: string) => `  subnet ${net}.0 netmask 255.255.255.0 {${
   identifier ? `\n    server-identifier ${identifier};` : ''
@@ -19,7 +30,7 @@ const isc = (...subnets: string[]) =>
 
 test("ISC: each network gets its own virtual address in place of the host's first one; other servers and ranges stay", async (t) => {
   const written = isc(subnet('10.0.0', '10.0.0.1'), subnet('10.1.0', '10.1.0.1'));
-  const { text, faults } = withVirtualAddresses(written, virtual, held);
+  const { text, faults } = corrected(written);
   t.equal(text, isc(subnet('10.0.0', '10.0.0.100', '10.0.0.100'), subnet('10.1.0', '10.1.0.100', '10.1.0.100')));
   t.same(faults, [
     'names 10.0.0.1 instead of 10.0.0.100',
@@ -27,12 +38,12 @@ test("ISC: each network gets its own virtual address in place of the host's firs
     'has no server identifier for 10.0.0.0/24',
     'has no server identifier for 10.1.0.0/24',
   ]);
-  t.same(withVirtualAddresses(text, virtual, held), { text, faults: [] }, 'once is enough');
+  t.same(corrected(text), { text, faults: [] }, 'once is enough');
 });
 
 test('a link without a virtual address stays as it is, and a network behind a relay gets the main address', async (t) => {
   const local = subnet('10.2.0', '10.2.0.1');
-  const { text } = withVirtualAddresses(isc(local, subnet('10.3.0', '10.3.0.254')), virtual, held);
+  const { text } = corrected(isc(local, subnet('10.3.0', '10.3.0.254')));
   t.equal(text, isc(local, subnet('10.3.0', '10.3.0.254', '10.0.0.100')));
 });
 
@@ -42,9 +53,9 @@ test("an administrator's own identifier stays, unless it is a comment", async (t
     isc(subnet('10.0.0', '10.0.0.100', '10.0.0.7')),
     `option dhcp-server-identifier 10.0.0.7;\n${isc(plain)}`,
   ];
-  for (const text of own) t.same(withVirtualAddresses(text, virtual, held), { text, faults: [] });
+  for (const text of own) t.same(corrected(text), { text, faults: [] });
   const commented = `# server-identifier 10.0.0.7;\n${isc(plain)}`;
-  t.match(withVirtualAddresses(commented, virtual, held).text, '\n    server-identifier 10.0.0.100;');
+  t.match(corrected(commented).text, '\n    server-identifier 10.0.0.100;');
 });
 
 test('Kea: the same, as an option of the subnet; reservations keep their addresses', async (t) => {
@@ -54,9 +65,9 @@ test('Kea: the same, as an option of the subnet; reservations keep their address
     const subnet4 = [{ subnet: '10.0.0.0/24', 'next-server': server, 'option-data': options, reservations }];
     return `${JSON.stringify({ Dhcp4: { subnet4 } }, null, 3)}\n`;
   };
-  const { text } = withVirtualAddresses(kea('10.0.0.1'), virtual, held);
+  const { text } = corrected(kea('10.0.0.1'));
   t.strictSame(JSON.parse(text), JSON.parse(kea('10.0.0.100', { name: 'dhcp-server-identifier', data: '10.0.0.100' })));
-  t.same(withVirtualAddresses(text, virtual, held), { text, faults: [] });
+  t.same(corrected(text), { text, faults: [] });
 });
 
 test('Kea: a file with comments and includes keeps them, and an identifier of the site counts for all below it', async (t) => {
@@ -68,13 +79,42 @@ test('Kea: a file with comments and includes keeps them, and an identifier of th
     { "option-data": [${second}], "pools": [ { "option-data": [] } ], "subnet": "10.3.0.0/24" } ],
   "shared-networks": [ { "subnet4": [ { "subnet": "10.1.0.0/24" } ], "option-data": [ { "code": 54 } ] } ] } }
 `;
-  t.equal(withVirtualAddresses(kea('', ''), virtual, held).text, kea(`, "option-data": [ ${option} ]`, ` ${option} `));
+  t.equal(corrected(kea('', '')).text, kea(`, "option-data": [ ${option} ]`, ` ${option} `));
 });
 
 test('a file that is empty or cut short, or an IPv6 address, changes nothing', async (t) => {
   for (const text of ['', '{ "Dhcp4": {', 'subnet 10.0.0.0 netmask']) {
-    t.same(withVirtualAddresses(text, virtual, held), { text, faults: [] });
+    t.same(corrected(text), { text, faults: [] });
   }
   const text = isc(subnet('10.3.0', '10.0.0.1'));
-  t.same(withVirtualAddresses(text, [{ ip: 'fd00::100', prefix: 64 }], held), { text, faults: [] });
+  t.same(corrected(text, [{ ip: 'fd00::100', prefix: 64 }]), { text, faults: [] });
+});
+
+const correctedFiles = (backend: 'isc' | 'kea', files: Record<string, string>) =>
+  withVirtualAddresses(backend, new Map(Object.entries(files)), virtual, held);
+
+test('ISC: an identifier counts for its own scope alone, across includes', async (t) => {
+  const [first, second] = ['10.0.0', '10.1.0'].map((net) => `SUBNET ${net}.0 netmask 255.255.255.0 # ours\n{ }`);
+  const lacking = (main: string) =>
+    correctedFiles('isc', { '/main': main, '/nets': `${second}` }).faults.map((fault) => fault.split(' ').at(-1));
+  t.same(lacking(`${first} include "/nets";`), ['10.0.0.0/24', '10.1.0.0/24']);
+  t.same(lacking(`shared-network a { server-identifier 10.0.0.7; ${first} } shared-network b { include "/nets"; }`), [
+    '10.1.0.0/24',
+  ]);
+  t.same(lacking('host a { server-identifier 10.0.0.7; } include "/nets";'), ['10.1.0.0/24']);
+  t.same(lacking(`${first} INCLUDE "/nets"; Server-Identifier 10.0.0.7;`), []);
+});
+
+test('Kea: an included option-data gets the identifier, unless subnets that need different ones share it', async (t) => {
+  const including = (...nets: string[]) => {
+    const subnets = nets.map((net) => `{ "subnet": "${net}.0/24", "option-data": <?include "/o.json"?> }`);
+    return correctedFiles('kea', { '/main': `{ "Dhcp4": { "subnet4": [ ${subnets} ] } }`, '/o.json': '[]' });
+  };
+  t.same(
+    [...including('10.0.0', '10.3.0').files],
+    [['/o.json', '[ { "name": "dhcp-server-identifier", "data": "10.0.0.100" } ]']],
+  );
+  const { files, remaining } = including('10.0.0', '10.1.0');
+  t.equal(files.size, 0);
+  t.match(remaining, [/10.0.0.0\/24: give that subnet/, /10.1.0.0\/24/]);
 });

@@ -2,6 +2,7 @@ import { test } from 'tap';
 import {
   configuredInterfaces,
   type Interfaces,
+  renamedRecord,
   renamingFor,
   withRenamedInterfaces,
 } from '../../../../lib/services/dhcp/interface-names';
@@ -18,7 +19,7 @@ function moved(text: string, first: Interfaces, ...others: readonly Interfaces[]
   for (const next of others) {
     const renaming = renamingFor(named, next);
     if (!renaming) return undefined;
-    [text, named] = [withRenamedInterfaces(text, renaming), renaming.result];
+    [text, named] = [withRenamedInterfaces(text, renaming), renamedRecord([text], renaming)];
   }
   return text;
 }
@@ -53,4 +54,41 @@ test("Kea's list and subnets", async (t) => {
 test('the note of the first release has no addresses to match by', async (t) => {
   t.equal(renamingFor({ interfaces: ['ens9'] }, mn1), undefined);
   t.equal(renamingFor({ interfaces: ['eth0'] }, mn1)?.names.size, 0);
+});
+
+test("a comment in Kea's list of interfaces stays a comment", async (t) => {
+  const kea = (name: string) => `{ "interfaces": [ "${name}" // was "eth2" ]\n ] }`;
+  t.equal(moved(kea('eth0'), mn1, node({ ens3: 0, ens5: 2 })), kea('ens3'));
+});
+
+test('a move to a node that lacks interfaces, and back, restores the text', async (t) => {
+  const subnet4 = [0, 1, 2].map((net) => ({ subnet: `10.${net}.0.0/24`, interface: `eth${net}` }));
+  const texts = [
+    'INTERFACESv4="eth1 eth0 eth2"\nINTERFACESv6="eth0"\n',
+    "export INTERFACESv4='eth0 eth2'\r\nINTERFACESv6='eth1'\r\n",
+    [0, 1, 2]
+      .map((n) => `shared-network eth${n} {\n subnet 10.0.${n}.0 netmask 255.255.255.0 { }\n} # eth${n} nic_end\n`)
+      .join(''),
+    JSON.stringify({ interfaces: ['eth0', 'eth1/10.0.1.1', 'eth2'], subnet4 }, null, 3),
+    '{ "interfaces": [ "eth0", "eth1", "eth2" ] }',
+    '{ "interfaces": ["eth0", "eth1", "eth2"] }',
+  ];
+  for (const text of texts)
+    for (const other of [node({ eth0: 0 }), node({ ens3: 1 }), node({ ens3: 0, ens5: 2 }), node({ ens5: 2 })]) {
+      if (text.startsWith('{')) t.doesNotThrow(() => JSON.parse(moved(text, mn1, other) ?? ''));
+      t.equal(moved(text, mn1, other, other, mn1), text);
+    }
+});
+
+test('an interface that an earlier release left out returns to its subnet and to the list for IPv4', async (t) => {
+  const renaming = renamingFor({ interfaces: ['eth0'], leftOut: [{ nic: 'eth1', ip: '10.0.1.1', prefix: 24 }] }, mn1);
+  const back = (text: string) => renaming && withRenamedInterfaces(text, renaming);
+  t.equal(back('INTERFACESv4="eth0"\nINTERFACESv6="eth0"'), 'INTERFACESv4="eth0 eth1"\nINTERFACESv6="eth0"');
+  t.equal(back('{ "subnet": "10.0.1.0/24", "interface": "" }'), '{ "subnet": "10.0.1.0/24", "interface": "eth1" }');
+});
+
+test('an interface is left out if its name is that of another one on the next node', async (t) => {
+  const [text, mn2] = ['INTERFACES="eth0 eth1"', node({ eth1: 0 })];
+  t.equal(moved(text, mn1, mn2), 'INTERFACES="eth1"');
+  t.equal(moved(text, mn1, mn2, mn1), text);
 });

@@ -83,3 +83,18 @@ test('a list has a virtual address only once', async (t) => {
   );
   t.equal(listening(' 10.0.0.100; # a\n10.0.0.100;'), 'listen-on { 10.0.0.100; # a\n };');
 });
+
+test("a new server statement repeats the site's most specific one that it hides", async (t) => {
+  const own = 'SERVER 10/8 { keys k; # ours\n};\nserver 10.1.0.0/16 { keys { "l"; }; notify-source 10.1.0.7; };\n';
+  const text = corrected(own);
+  t.match(text, `server 10.0.0.0/24 { ${sources('10.0.0.100')} keys k; };`);
+  t.match(text, /server 10.1.0.0\/24 \{ transfer-source .* keys \{ "l"; \}; notify-source 10.1.0.7; \};/);
+  t.equal(corrected(text, []), own);
+});
+
+test('the main address comes first in a listen-on list that may exclude it', async (t) => {
+  const isAdded = (list: string) => corrected(`listen-on { ${list} };`, virtual, []).includes('{ 10.0.0.100; /*');
+  for (const list of ['!10.0.0.100; any;', '! 10/8; ANY;', '!ours; any;', '!{ 10.0.0.0/24; }; any;', '!localnets;'])
+    t.ok(isAdded(list), list);
+  for (const list of ['!10.0.0.2; ANY;', '10.0.0.0/24;']) t.notOk(isAdded(list), list);
+});

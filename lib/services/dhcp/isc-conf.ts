@@ -1,0 +1,133 @@
+import { type ConfigFiles, statementsOf, tokensOf } from '../../host/files/config-files';
+import { parseStatements, type Statement } from '../../host/files/config-statements';
+import {
+  type Edit,
+  insertionAfter,
+  isQuoted,
+  removal,
+  replacement,
+  requoted,
+  type Token,
+  unquoted,
+} from '../../host/files/config-tokens';
+import { hexDigits, prefixLength } from '../../host/network/ip-address';
+import type { ServerReplacements } from '../../xcat/references/replace-servers';
+import { type Setting, successorOf } from '../data/settings';
+import {
+  type Identify,
+  identifierOption,
+  isServerOption,
+  type MissingIdentifier,
+  replacedServers,
+  type Subnet,
+  withListedServers,
+  withLocationServers,
+} from './options';
+
+// The configuration and the leases of ISC dhcpd.
+
+export const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
+
+/** The keywords that set an option. In the leases, a parameter is written as `supersede server.NAME`. */
+const optionKeywords = ['option', 'supersede', 'default', 'send', 'prepend', 'append'];
+const serverParameters = [
+  'next-server',
+  'server-identifier',
+  'server-name',
+  'local-address',
+  'ddns-local-address4',
+  'primary',
+  'secondary',
+];
+const clientSettings = ['host', 'lease', 'hardware', 'uid', 'fixed-address', 'range', 'host-name', 'ddns-hostname'];
+
+/** A SettingsReader. */
+export function* iscSettings(files: ConfigFiles, hosts: ServerReplacements): Generator<Setting> {
+  for (const statement of parseStatements(tokensOf(files))) {
+    const { name, values } = assignmentOf(statement);
+    if (clientSettings.includes(name) || name === 'include' || statement.parent?.keyword === 'lease') continue;
+    let edits: Edit[] = [];
+    if (isServerOption(name) || serverParameters.includes(name))
+      edits = isList(values)
+        ? listEdits(values, hosts, files.get(statement.first.path) ?? '')
+        : values.flatMap((value) => replacement(value, serverInExpression(name, value, hosts)));
+    else if (name === 'filename' || optionKeywords.includes(statement.keyword))
+      edits = values
+        .filter(isQuoted)
+        .flatMap((value) => requoted(value, withLocationServers(name, unquoted(value), hosts)));
+    yield { name, values, edits };
+  }
+}
+
+function assignmentOf({ keyword, values }: Statement): Pick<Setting, 'name' | 'values'> {
+  if (!optionKeywords.includes(keyword)) return { name: keyword, values };
+  return {
+    name: unquoted(values[0])
+      .toLowerCase()
+      .replace(/^(server|dhcp)\./, ''),
+    values: values.slice(1),
+  };
+}
+
+function isList(values: readonly Token[]): boolean {
+  return values.every(({ text }, at) => (at % 2 ? text === ',' : /^[\w.-]+$/.test(text)));
+}
+
+function listEdits(values: readonly Token[], hosts: ServerReplacements, content: string): Edit[] {
+  const servers = replacedServers(
+    values.flatMap(({ text }) => (text === ',' ? [] : text)),
+    hosts,
+  );
+  return values.flatMap((token, at) => {
+    // A comma belongs to the entry after it.
+    const server = servers[Math.ceil(at / 2)];
+    if (server === undefined) return removal(token, content);
+    return token.text === ',' ? [] : replacement(token, server);
+  });
+}
+
+/** In an expression, and so in the leases, an address is four bytes: a string if they are printable, else hexadecimal. */
+function serverInExpression(name: string, token: Token, hosts: ServerReplacements): string {
+  const encoded = (bytes: readonly number[]) => {
+    const successor = hosts.get(bytes.join('.'));
+    return successor && hexDigits(successor).replace(/..\B/g, '$&:');
+  };
+  if (!isQuoted(token))
+    return (
+      successorOf(token.text, hosts) ??
+      token.text.replace(
+        /\b[\da-f]{1,2}(?::[\da-f]{1,2}){3}\b/gi,
+        (hex) => encoded(hex.split(':').map((byte) => Number.parseInt(byte, 16))) ?? hex,
+      )
+    );
+  const text = unquoted(token);
+  const replaced = withLocationServers(name, withListedServers(text, hosts), hosts);
+  return encoded([...Buffer.from(text, 'latin1')]) ?? (replaced === text ? token.text : `"${replaced}"`);
+}
+
+export function iscSubnet({ keyword, values: [net, , mask], open }: Statement): Subnet | undefined {
+  const prefix = keyword === 'subnet' && open ? prefixLength(unquoted(mask)) : undefined;
+  return prefix === undefined ? undefined : { ip: unquoted(net), prefix };
+}
+
+/** The subnets that neither have nor inherit a server identifier. */
+export function iscIdentifiers(files: ConfigFiles, identify: Identify): MissingIdentifier[] {
+  const statements = statementsOf(files);
+  const own = statements.filter((one) => ['server-identifier', identifierOption].includes(assignmentOf(one).name));
+  // The global scope is `undefined`.
+  const identified = new Set(own.map(({ parent }) => parent));
+  for (const statement of statements) if (identified.has(statement.parent)) identified.add(statement);
+  return statements.flatMap((statement) => {
+    const subnet = identified.has(statement) ? undefined : iscSubnet(statement);
+    const identifier = subnet && identify(subnet);
+    if (!subnet || !identifier || !statement.open) return [];
+    return { subnet, edit: insertionAfter(statement.open, `\n    server-identifier ${identifier};`) };
+  });
+}
+
+/** The addresses of both partners in each `failover peer`. */
+export function iscPartners(statements: readonly Statement[]): Token[] {
+  return statements
+    .filter(({ parent, keyword }) => parent?.keyword === 'failover' && ['address', 'peer'].includes(keyword))
+    .flatMap(({ values }) => values.slice(-1));
+}
