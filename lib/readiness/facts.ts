@@ -84,6 +84,7 @@ export function readinessQuestions(
     ),
     moduleFailure: ofNeeds(({ modules = [] }) => moduleFailure(modules, deadline)),
     missingLocales: ofNeeds(({ locales = [] }) => missingLocales(locales, deadline)),
+    missingPaths: ofNeeds(({ paths = [] }) => paths.filter(({ path }) => !existsSync(path))),
     portHolders: ofNeeds((all) => portHolders(all, deadline)),
     /** The interface of the virtual address. */
     link: fact(async () =>

@@ -10,6 +10,7 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
+import type { Cib } from '../pacemaker/cib';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { catalogue, type ServiceName } from '../services/catalogue';
 import { programOf } from '../services/packages';
@@ -19,6 +20,7 @@ import { namedInterfaces } from '../site/facts/node-differences';
 import { locateServiceNodes, type ServiceNode } from '../site/facts/service-nodes';
 import { type Settings, virtualAddressesOf } from '../site/facts/settings';
 import { fileOwners, storageFacts } from '../site/facts/shared-directory';
+import { hostServicePaths } from '../site/facts/unshared-paths';
 import { type Versions, versionsHere } from '../site/facts/versions';
 import { databaseContext } from '../site/local-services';
 import { parseConnection, readCfgloc } from '../xcat/cfgloc';
@@ -63,6 +65,8 @@ export interface Needs {
   /** These three are also missing if the active node runs an earlier release. */
   readonly web?: WebNeeds | undefined;
   readonly gateways?: readonly Gateway[] | undefined;
+  /** What the configurations of services name outside the shared data. */
+  readonly paths?: readonly { readonly unit: string; readonly path: string }[] | undefined;
   /** For a drill, which may run on a passive node. */
   readonly serviceNodes?: readonly ServiceNode[] | undefined;
 }
@@ -88,6 +92,7 @@ const needsShape = fields<Needs>({
   owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
   web: optional(webShape),
   gateways: optional(gatewaysShape),
+  paths: optional(listOf(fields({ unit: word, path: line }))),
   serviceNodes: optional(listOf(fields({ name: line, ip: optional(matching(/^[\d.]+$/)) }))),
 });
 
@@ -99,7 +104,7 @@ export async function readNeeds(node: string, deadline: Deadline): Promise<Needs
  * Collects and publishes the needs, on the active node. Pacemaker propagates and logs the attribute only if it has changed. @throws Failure
  * as runOk.
  */
-export async function publishNeeds(settings: Settings, deadline: Deadline): Promise<Needs> {
+export async function publishNeeds(settings: Settings, cib: Cib, deadline: Deadline): Promise<Needs> {
   const { database, directory } = settings;
   const accounts = localAccounts();
   const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
@@ -128,6 +133,7 @@ export async function publishNeeds(settings: Settings, deadline: Deadline): Prom
     interfaces: await ifKnown(cached('interfaces', () => interfacesInTables(limit()), ofTables)),
     web: await ifKnown(cached('web', () => neededOfWebServer(services, settings, limit()), ofTables)),
     gateways: gateways && (await ifKnown(activeGateways(gateways, held, limit()))),
+    paths: await ifKnown(cached('paths', async () => neededPaths(settings, cib), ofTables)),
     owners: owners && {
       users: owners.users,
       groups: owners.groups,
@@ -168,6 +174,15 @@ async function neededOfWebServer(
   const port = services.find(({ name }) => name === 'http')?.sockets[0]?.port;
   if (program === undefined || port === undefined) return { port: 80, addresses: [], urls: [] };
   return webNeeds(program, port, settings, deadline);
+}
+
+/** A node attribute is small. */
+const mostPaths = 20;
+
+function neededPaths({ directory, attachments }: Settings, cib: Cib): Needs['paths'] {
+  const site = running.all()[0]?.site;
+  const shared = { directory, paths: attachments.map(({ path }) => path), isAttached: true, cib };
+  return site ? hostServicePaths(site, shared).slice(0, mostPaths) : [];
 }
 
 /** Each port of the services once. */

@@ -44,6 +44,13 @@ export const readinessRules: Readonly<Record<string, (look: ReadinessFacts) => F
         'generate it (locale-gen), or install its glibc-langpack',
       ),
     ),
+  'standby-paths': (look) =>
+    valueOrSkip(look.missingPaths).map(({ unit, path }) =>
+      problem(
+        `the configuration of ${unit} names ${path}, which is neither shared nor on this node`,
+        `run xcatha-setup on ${look.exchanged.activeNode} to share it; if its plan does not, copy it from there with its owner`,
+      ),
+    ),
   'standby-accounts': accountFindings,
   'standby-ports': portFindings,
   'standby-firewall': (look) => {

@@ -46,7 +46,7 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   // Save first, so that a failed answer is retried at the next request rather than on every run.
   await saveState('answered', { activeSince, nodes } satisfies Answered);
   if (requests.length === 0) return;
-  const needs = await publishNeeds(settings, deadline);
+  const needs = await publishNeeds(settings, cluster.cib, deadline);
   for (const [, { address }] of requests) {
     if (address) await sendProbes(address, probedPorts(needs), deadline);
   }

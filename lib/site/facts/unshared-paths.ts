@@ -3,6 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { pathBehindLinks, sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
@@ -13,7 +14,7 @@ import { roleFiles } from '../../services/data/role-files';
 import { configurationPlaces, siteConfigurations } from '../../services/data/site-configuration';
 import { ownWebConfiguration } from '../../services/web-configuration';
 import { attachedSets } from '../../xcat/attached';
-import { type Row, siteOf } from '../../xcat/client';
+import { type Row, type SiteTable, siteOf } from '../../xcat/client';
 import { type NamedPlace, namedPlaces, type PlaceTable } from '../../xcat/data-paths';
 import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions';
 import { namedFiles } from '../../xcat/files/includes';
@@ -129,6 +130,17 @@ export async function hostCredentials(tables: TableRows, shared: SharedData): Pr
   // xcatconfig makes the account conserver and its credentials on each host. No console server uses them, and no policy rule names it.
   const used = Object.entries(homes).filter(([user]) => user !== 'conserver' || policyUsers(tables).includes(user));
   return [...new Set(used.flatMap(([, home]) => onHost(join(home, '.xcat')) ?? []))];
+}
+
+/** What DNS, DHCP and the console servers need in order to start, and have on this host's own disks. Throws as siteConfigurations. */
+export function hostServicePaths(site: SiteTable, shared: SharedData): { unit: string; path: string }[] {
+  const onHost = hostPathFinder(shared);
+  return siteConfigurations(site).flatMap((one) => {
+    const [unit = ''] = one.service.units;
+    if (unitProcesses(unit).length === 0) return [];
+    const paths = new Set([...configurationPlaces([one], site).map(({ path }) => path), ...(one.hostPaths ?? [])]);
+    return [...paths].flatMap((path) => onHost(path) ?? []).map((path) => ({ unit, path }));
+  });
 }
 
 /** The site's own configuration of the web server, unless it is shared. @throws Failure as runOk; system errors. */

@@ -64,6 +64,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
     gatewayFaults: { known: [] },
     moduleFailure: { known: undefined },
     missingLocales: { known: [] },
+    missingPaths: { known: [] },
     portHolders: { known: [] },
     link: { known: 'up' },
     linksDown: [],
@@ -113,6 +114,10 @@ test('each fault gives one reason', async (t) => {
         roleServices: { known: { running: [], missing: [{ name: 'named', unit: 'named' }] } },
       },
       /^services-installed: /,
+    ],
+    [
+      { missingPaths: { known: [{ unit: 'named', path: '/var/log/q' }] } },
+      /^standby-paths: .*named names \/var\/log\/q/,
     ],
     [{ missingLocales: { known: ['de_DE.UTF-8'] } }, /^standby-locales: .*de_DE/],
     [{ accounts: { known: { users: {}, groups: {} } } }, /^standby-accounts: named lacks the user www$/],
