@@ -29,7 +29,7 @@ export function readPackageMetadata(top: string, runtime: Runtime): PackageMetad
   const read = (name: string) => readFileSync(join(top, name), 'utf8');
   const { version, description: summary, license } = JSON.parse(read('package.json')) as Record<string, string>;
   const changelog = read('CHANGELOG.md');
-  const latest = /^## (\S+)/m.exec(changelog)?.[1];
+  const latest = /^## (\d\S*)/m.exec(changelog)?.[1];
   if (!version || !summary || !license) throw new Error('package.json lacks version, description or license');
   if (latest !== version) throw new Error(`package.json has version ${version}, CHANGELOG.md begins with ${latest}`);
   const flowing = description.replace(/\s+/g, ' ');
