@@ -50,7 +50,9 @@ function summary(results: readonly Result[]): string {
   const [typical, worst] = medianAndWorst(results);
   const outages = results.filter(({ seconds }) => seconds !== 0);
   const ofOutages = `\nOf the ${outages.length} faults with a time above zero, the median is ${medianAndWorst(outages)[0]}.`;
-  return `${table}\n\nTime to service: median ${typical}, worst ${worst}.${outages.length > 0 ? ofOutages : ''}`;
+  const down = count(({ seconds }) => seconds === null);
+  const upperEnd = down > 0 ? `. Service did not return unattended after ${down} of the faults` : `, worst ${worst}`;
+  return `${table}\n\nTime to service: median ${typical}${upperEnd}.${outages.length > 0 ? ofOutages : ''}`;
 }
 
 function tableOfKinds(results: readonly Result[]): string {
@@ -86,5 +88,5 @@ function medianAndWorst(results: readonly Result[]): string[] {
 }
 
 function inSeconds(seconds: number): string {
-  return Number.isFinite(seconds) ? `${seconds.toFixed(1)} s` : 'never';
+  return Number.isFinite(seconds) ? `${seconds.toFixed(1)} s` : 'no recovery';
 }

@@ -57,7 +57,8 @@ test('late service is listed apart from broken invariants', async (t) => {
   const [tables, broken, slow] = report(run, [held, late, down]).split('### ');
   t.match(tables, '| lost write | 0 |\n| two owners | 0 |\n| manual repair | 1 |');
   t.match(tables, '| service after more than 90 s | 1 |');
-  t.match(tables, '| planned move | 1 | 1 | 0 | never | never |');
+  t.match(tables, '| planned move | 1 | 1 | 0 | no recovery | no recovery |');
+  t.match(tables, 'Service did not return unattended after 1 of the faults.');
   t.equal(
     broken,
     'Broken invariants\n\n- Fault 3, planned move (mn1): no service; BROKEN, manual repair: xcat-db is Stopped\n\n',
