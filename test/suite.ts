@@ -58,6 +58,7 @@ export const extended: readonly string[] = [
   'cluster/production',
   'cluster/references',
   'cluster/remove',
+  'cluster/switching',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/network',
   'cluster/ordinary-day',

@@ -8,6 +8,7 @@ import { recallState } from '../readiness/cache';
 import { refreshReport, stateDirectory } from '../readiness/comparison/refresh';
 import { readDemands, readRequests, readVerdicts, staleSeconds, type Verdict } from '../readiness/messages';
 import { attachedSet } from '../xcat/attached';
+import { listedSides, uncollectedFiles } from '../xcat/records/listings';
 import { isSetUp } from '../xcat/records/local-set';
 
 /** Seconds from the start of one test to the next. Including the waits for both nodes' timers, a fault is detected within five minutes. */
@@ -21,6 +22,8 @@ const comparisonMs = 30_000;
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
   const relaying = answerRelayRequests().catch((error: unknown) => say(messageOf(error)));
   await compareAndTest(say).finally(() => relaying);
+  if (listedSides().some((side) => uncollectedFiles(side) === undefined))
+    await (await import('./late-files.js')).reportLateFiles(say);
 }
 
 /** On the active node, does what the set-up of another node asks for. */

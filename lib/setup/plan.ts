@@ -12,6 +12,7 @@ import { data, preCopyData } from './steps/data';
 import { database } from './steps/database';
 import { interfaces } from './steps/interfaces';
 import { join, leave } from './steps/join';
+import { lateFiles } from './steps/late-files';
 import { policy } from './steps/policy';
 import { probes } from './steps/probes';
 import { firstStart, register, removeGroup } from './steps/register';
@@ -52,6 +53,7 @@ export const plan: readonly Step[] = [
   formerNodes,
   probes,
   firstStart,
+  lateFiles,
 ];
 
 /**

@@ -45,6 +45,7 @@ export type StepId =
   | 'main-address'
   | 'hosts-entry'
   | 'probes'
+  | 'late-files'
   | 'first-start';
 
 /** The journal's entry for a step that was begun. */

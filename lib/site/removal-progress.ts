@@ -1,6 +1,7 @@
 import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import type { ServiceName } from '../services/catalogue';
+import { forgetListings } from '../xcat/records/listings';
 import { writeLocalSet } from '../xcat/records/local-set';
 
 /** The progress of a removal, so that it can resume after being killed. */
@@ -52,4 +53,5 @@ export function savedProgress(set: string): CopyProgress | undefined {
 export async function forgetSet(): Promise<void> {
   await writeLocalSet(undefined);
   removeFile(progressFile);
+  forgetListings();
 }

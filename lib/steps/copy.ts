@@ -1,8 +1,10 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
-import { bytesText } from '../host/storage/directory';
+import { bytesText, type TreeSize, treeSize } from '../host/storage/directory';
+import { reachablePath, runIn, type Tree } from '../host/storage/local-tree';
 import { lacksAttributes, type Mount, mountOf, readMounts } from '../host/storage/mounts';
 import { pathBehindLinks, sharedStorage } from '../host/storage/storage';
 import {
@@ -54,16 +56,18 @@ export function rsyncFlagsFor(place: string, mounts = readMounts()): string[] {
  * one that is mounted in the target: it may be this host's /dev.
  */
 export function mountFilters(from: string, to: string, mounts: readonly Mount[] = readMounts()): string[] {
-  // rsync honours backslashes only in a pattern that has a wildcard.
-  const exactly = (path: string) => (/[*?[]/.test(path) ? literalPattern(path) : path);
   const rules = [
-    ...pseudoPathsIn(to, mounts).flatMap((path) => [
-      `exclude ${exactly(path)}`,
-      ...parentsOf(path).map((parent) => `protect ${exactly(parent)}`),
-    ]),
+    ...pseudoPathsIn(to, mounts).flatMap(untouchedRules),
     ...pseudoPathsIn(from, mounts).map((path) => `hide ${literalPattern(path)}/*`),
   ];
   return rules.map((rule) => `--filter=${rule}`);
+}
+
+/** The rules by which rsync neither writes nor deletes at a path in its target. */
+function untouchedRules(path: string): string[] {
+  // rsync honours backslashes only in a pattern that has a wildcard.
+  const exactly = (name: string) => (/[*?[]/.test(name) ? literalPattern(name) : name);
+  return [`exclude ${exactly(path)}`, ...parentsOf(path).map((parent) => `protect ${exactly(parent)}`)];
 }
 
 /** Returns the lines of a plan that say what a copy does with the mounts inside `tree`. */
@@ -214,6 +218,20 @@ export async function copyFile(from: string, directory: string, name: string, co
   await runOk('rsync', [...flags, '--checksum', from, join(directory, name)], copyOptions(copying));
 }
 
+/**
+ * Copies entries of a tree, directories without their content. The names are latin1, with a leading slash. A tree that is a single file is
+ * written in place, since `to` may be mounted. @throws Failure `command-failed`.
+ */
+export async function copyNames(from: Tree, names: readonly string[], to: string): Promise<void> {
+  if (names.length === 0) return;
+  const selection = isFile(reachablePath(from))
+    ? ['--inplace', '--no-sparse', from.path, to]
+    : ['--from0', '--files-from=-', '--ignore-missing-args', `${from.path}/`, `${to}/`];
+  const input = Readable.from([Buffer.from(names.join('\0'), 'latin1')]);
+  const args = [...flagsBetween(from.path, to), '--checksum', '--modify-window=-1', ...selection];
+  requireCopied(await runIn(from, 'rsync', args, { input, timeoutMs: copyMs }), true);
+}
+
 /** Returns the rsync flags that both file systems support. Either path may be the one in the shared directory. */
 function flagsBetween(from: string, to: string): string[] {
   return rsyncFlagsFor(from).length < rsyncFlagsFor(to).length ? rsyncFlagsFor(from) : rsyncFlagsFor(to);
@@ -238,17 +256,40 @@ function copyOptions({ progress, stop }: CopyIo): RunOptions {
   return { timeoutMs: copyMs, onOutput, stop };
 }
 
+/** A copy onto a directory that has older content. */
+export interface Mirror extends Copy {
+  /** Mount points in `to` that are left alone, each with a leading slash. */
+  readonly untouched: readonly string[];
+}
+
 /**
- * Makes `to` an exact copy of `from` in one pass, and verifies it by size and modification time. Resumes an interrupted copy. `keepIn` names
- * a directory in `to` that receives the files that are replaced or deleted.
- * @throws Failure `command-failed`, `command-timeout`; Error if the copy differs.
+ * Makes `to` an exact copy of `from` in one pass. Resumes an interrupted copy. `keepIn` names a directory in `to` that receives the files
+ * that are replaced or deleted. @throws Failure `command-failed`, `command-timeout`; Error if the copy differs.
  */
-export async function mirrorTree(from: string, to: string, io: CopyIo & { readonly keepIn?: string }): Promise<void> {
-  const { keepIn } = io;
-  const kept = keepIn === undefined ? [] : ['--backup', `--backup-dir=${keepIn}`, '--exclude=/*.xcatha-before*'];
-  const args = [...kept, ...mirrorArguments({ from, to })];
-  await runOk('rsync', [...progressFlags, ...args], copyOptions(io));
-  await verify(from, args, io);
+export async function mirrorTree(mirror: Mirror, keepIn: string, io: CopyIo): Promise<void> {
+  const args = ['--backup', `--backup-dir=${keepIn}`, ...inPlaceArguments(mirror)];
+  await runOk('rsync', [...progressFlags, '--delete-before', ...args], copyOptions(io));
+  // `to` is visible meanwhile, and what a job has added there stays.
+  await verify(mirror.from, ['--omit-dir-times', ...args], io);
+}
+
+/** Asks rsync how much `mirrorTree` would write into `tree`. @throws Failure `command-failed`. */
+export async function mirrorSize(mirror: Mirror, tree: Tree): Promise<TreeSize> {
+  const result = await runIn(tree, 'rsync', ['--dry-run', '--stats', ...inPlaceArguments(mirror)], {
+    timeoutMs: copyMs,
+  });
+  requireCopied(result, false);
+  const figure = (pattern: RegExp) => Number(pattern.exec(result.stdout.replaceAll(',', ''))?.[1] ?? 0);
+  const inodes =
+    figure(/files transferred: (\d+)/) + figure(/created files: (\d+)/) - figure(/created files: .*reg: (\d+)/);
+  // rsync counts the holes of sparse files, but not the rest of each last block.
+  const { bytes } = await treeSize(mirror.from, Deadline.in(copyMs));
+  return { bytes: Math.min(bytes, figure(/transferred file size: (\d+)/) + inodes * 4096), inodes };
+}
+
+function inPlaceArguments(mirror: Mirror): string[] {
+  const rules = ['exclude /*.xcatha-before*', ...mirror.untouched.flatMap(untouchedRules)];
+  return [...rules.map((rule) => `--filter=${rule}`), ...treeArguments(mirror)];
 }
 
 /** Progress from the last line of rsync's `--info=progress2` in a piece of its output: amount, speed, remaining time. */

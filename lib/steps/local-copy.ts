@@ -2,13 +2,17 @@ import { existsSync, renameSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { syncDirectory } from '../host/files/atomic-file';
 import { freeName } from '../host/files/paths';
-import { type Attachment, hasOwnFileSystem, ownDiskSize } from '../host/storage/attachment';
-import { bytesText, freeSpace, treeSize } from '../host/storage/directory';
-import { mountOf, readMounts } from '../host/storage/mounts';
-import { Deadline } from '../ocf/deadline';
+import { type Attachment, hasOwnFileSystem } from '../host/storage/attachment';
+import { localSubmounts, type Submount, type Tree, visibleTree } from '../host/storage/local-tree';
+import { readMounts } from '../host/storage/mounts';
+import { isPseudo } from '../host/storage/submounts';
+import { databaseEngines, isServerPath } from '../xcat/layout';
+import { forgetListings, isListed } from '../xcat/records/listings';
 import { dropListing } from './changed-files';
-import type { Copy } from './copy';
-import { reserveBytes, walkMs, zeroSize } from './space';
+import { type Copy, flushStorage, isFile, type Mirror, mirrorTree } from './copy';
+import type { StepIo } from './step';
+import { intoLocal, mergeLateChanges } from './switch/late-changes';
+import { awaitWriters, otherWriters, patienceMs, requireNoWriters, writersText } from './switch/writers';
 
 // Brings shared data back to this node's own disk, for a removal and the retirement of a share.
 
@@ -29,7 +33,7 @@ export function replacedFilesDirectory(path: string, set: string): string {
 }
 
 /** Swaps the copy into place with two renames, and returns where the old content went. If a run was killed between them, `path` is missing. */
-export function swapIntoPlace(path: string): string | undefined {
+function swap(path: string): string | undefined {
   dropListing(stagingPath(path));
   const former = existsSync(path) && existsSync(stagingPath(path)) ? freeName(formerPath(path)) : undefined;
   if (former !== undefined) renameSync(path, former);
@@ -38,29 +42,63 @@ export function swapIntoPlace(path: string): string | undefined {
   return former;
 }
 
-export async function localSpaceProblem(toCopy: readonly Attachment[]): Promise<string | undefined> {
-  const deadline = Deadline.in(walkMs);
-  /** What is still to be written to each file system. */
-  const needed = new Map<string | undefined, number>();
-  for (const { path, source } of toCopy.filter((one) => !hasOwnFileSystem(one))) {
-    const disk = mountOf(readMounts(), dirname(path))?.device;
-    // A run that was killed has copied a part of it.
-    const there = await treeSize(stagingPath(path), deadline).catch(() => zeroSize);
-    const rest = Math.max(0, (await treeSize(source, deadline)).bytes - there.bytes);
-    const sum = (needed.get(disk) ?? reserveBytes) + rest;
-    needed.set(disk, sum);
-    const { bytes } = await freeSpace(dirname(path), deadline);
-    if (bytes < sum) {
-      return `${dirname(path)} has ${bytesText(bytes)} free, xCAT's data needs ${bytesText(sum)}: free some space`;
-    }
+/** Puts the staged copy in place, with what was written to either side since it was listed. */
+export async function swapIntoPlace(path: string, source: string | undefined, io: StepIo): Promise<void> {
+  const former = swap(path);
+  if (source !== undefined) await mergeLateChanges(source, visibleTree(source), intoLocal(path, io.warn));
+  if (former !== undefined && !isFile(former) && isListed(path)) {
+    // The old content has been visible since the path was detached.
+    const staying = await awaitWriters(() => otherWriters([former]), patienceMs.outage, io);
+    await mergeLateChanges(path, visibleTree(former), { ...intoLocal(path, io.warn), isOutdated: true });
+    if (staying.length > 0) io.warn(`${writersText(staying)}: when it has ended, copy what it wrote to ${path}`);
   }
-  for (const { path, source } of toCopy.filter((one) => hasOwnFileSystem(one))) {
-    const size = ownDiskSize(path);
-    if (size === undefined) continue;
-    const { bytes } = await treeSize(source, deadline);
-    if (bytes > size) {
-      return `the local file system for ${path} holds ${bytesText(size)}, the data needs ${bytesText(bytes)}: enlarge it`;
-    }
+  forgetListings([path, source ?? path]);
+}
+
+/** A mount point cannot be renamed, and a directory would take the mounts inside it along. */
+export function isUpdatedInPlace(attachment: Attachment, mounts = readMounts()): boolean {
+  return hasOwnFileSystem(attachment, mounts) || localSubmounts(attachment, mounts).some((mount) => !isPseudo(mount));
+}
+
+/**
+ * Others may have changed a filer since the set-up copied it, so only this node's own disks are written to. A database needs all of its
+ * files from one moment, wherever they are.
+ */
+function isWritten(mount: Submount, path: string): boolean {
+  return mount.isOwnDisk || (!isPseudo(mount) && databaseEngines.some((engine) => isServerPath(path, engine)));
+}
+
+/** The copies that update a path's local `tree`: one for each file system that is written to. */
+export function inPlaceCopies({ path, source }: Attachment, tree: Tree): Mirror[] {
+  const disks = tree.mounts.filter((mount) => isWritten(mount, path) && existsSync(source + mount.name));
+  return ['', ...disks.map(({ name }) => name)].map((top) => ({
+    from: source + top,
+    to: tree.path + top,
+    untouched: tree.mounts.flatMap(({ name }) => (name.startsWith(`${top}/`) ? name.slice(top.length) : [])),
+  }));
+}
+
+/** The warnings of a plan about the mounts that are not written to. `keptIn` is where the shared copy will be. */
+export function untouchedMountWarnings(attachment: Attachment, keptIn = attachment.source): string[] {
+  const { path } = attachment;
+  return localSubmounts(attachment)
+    .filter((mount) => !isPseudo(mount) && !isWritten(mount, path))
+    .map(
+      ({ name, type }) =>
+        `${path}${name} (${type}) is a mount, and is left as it is: copy what you need of the pair's version from ${keptIn}${name}`,
+    );
+}
+
+/** Updates the local content of a detached path. What was written there since it was listed goes into the source first, and so stays. */
+export async function updateInPlace(attachment: Attachment, set: string, io: StepIo): Promise<void> {
+  const { path, source } = attachment;
+  if (isListed(path))
+    await requireNoWriters(() => otherWriters([path]).filter(({ link }) => link !== 'cwd'), patienceMs.outage, io);
+  await mergeLateChanges(path, visibleTree(path), { ...intoLocal(path, io.warn), target: source, isOutdated: true });
+  forgetListings([path, source]);
+  for (const copy of inPlaceCopies(attachment, visibleTree(path))) {
+    const progress = (text: string) => io.progress(`${copy.to}: ${text}`);
+    await mirrorTree(copy, replacedFilesDirectory(path, set), { ...io, progress });
+    await flushStorage(copy.to);
   }
-  return undefined;
 }

@@ -30,6 +30,14 @@ export function standardPaths(engine: DatabaseEngine, distribution?: Distributio
   return [...commonPaths, ...serverPathsOf(engine, distribution).shared];
 }
 
+/** Whether a path belongs to the database server. */
+export function isServerPath(path: string, engine: DatabaseEngine): boolean {
+  return !commonPaths.includes(path) && standardPaths(engine).includes(path);
+}
+
+/** See records/listings.ts. */
+export const listingsDirectory = '/var/lib/xcatha/listings';
+
 /** Where each path's data is on the shared directory: below it, under the same name, such as /etc/xcat -> /shared/etc/xcat. */
 export function attachmentsOf(directory: string, paths: readonly string[]): Attachment[] {
   return paths.map(trimSlash).map((path) => ({ path, source: join(directory, path) }));

@@ -4,6 +4,7 @@ usage: sickstorage.py SOURCE MOUNTPOINT MODEFILE
 
 The word in MODEFILE, looked at before each answer, says how it does:
   well     it does what it is asked, in SOURCE
+  nfs4     if set from the start: it is well, and shows an ACL on each file as NFSv4 does
   hangs    it reads what it is asked and does not answer: whoever asked waits, beyond SIGKILL, as on a dead NFS server;
            when it is well again, all that was asked meanwhile is done
   fails    it answers EIO to everything, as a disk that is broken
@@ -26,6 +27,7 @@ changing = {4, 6, 8, 9, 10, 11, 12, 13, 16, 35, 45}
 writing = os.O_WRONLY | os.O_RDWR
 direct_io = 1
 root = 1
+nfs4_acl = b"system.nfs4_acl"
 
 paths = {root: b""}
 ids = {b"": root}
@@ -252,6 +254,21 @@ def readdir(node, body, who):
     return answer
 
 
+def sized(body, value):
+    """A request without room asks for the size only."""
+    return value if struct.unpack_from("<I", body)[0] else struct.pack("<2I", len(value), 0)
+
+
+def listxattr(node, body, who):
+    return sized(body, nfs4_acl + b"\0")
+
+
+def getxattr(node, body, who):
+    if words(body[8:])[0] != nfs4_acl:
+        raise OSError(errno.ENODATA, "no such attribute")
+    return sized(body, bytes(4))
+
+
 answers = {
     1: lookup, 3: getattr_, 4: setattr_, 5: readlink, 6: symlink, 8: mknod, 9: mkdir, 10: unlink, 11: rmdir, 12: rename,
     13: link, 14: open_, 15: read, 16: write, 17: statfs, release: close, 20: fsync, 25: flush, 27: opendir, 28: readdir,
@@ -292,6 +309,8 @@ def mode_now():
         return "well"
 
 
+if mode_now() == "nfs4":
+    answers.update({22: getxattr, 23: listxattr})
 os.umask(0)
 device = os.open("/dev/fuse", os.O_RDWR)
 options = b"fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions" % device

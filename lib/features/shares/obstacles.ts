@@ -1,6 +1,4 @@
-import { loggerUnits } from '../../host/programs/loggers';
 import { run } from '../../host/programs/run';
-import { type Writer, writersOf } from '../../host/programs/writers';
 import { checkAttachable } from '../../host/storage/attaching';
 import { attachmentState } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
@@ -8,8 +6,8 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { localPath } from '../../site/facts/local-path';
 import { accountDifferences, ownersCommand, parseOwners } from '../../site/facts/node-differences';
-import { bootUnits, runningServices } from '../../site/local-services';
 import type { SetupContext } from '../../steps/step';
+import { awaitWriters, foreignWriters, patienceMs } from '../../steps/switch/writers';
 import { shareAttachments } from '../../xcat/layout';
 
 // What would keep the site's own paths from working on this node, or lose writes while they are copied.
@@ -19,7 +17,7 @@ const walkMs = 3600_000;
 
 /** All problems, one sentence each. */
 export async function shareProblems(context: SetupContext): Promise<string[]> {
-  return [...(await obstacles(context)), ...(await ownerProblems(context)), ...writerProblems(context)];
+  return [...(await obstacles(context)), ...(await ownerProblems(context)), ...(await writerProblems(context))];
 }
 
 /** Returns why already shared paths cannot be attached on this node. */
@@ -81,24 +79,13 @@ async function ownerProblems(context: SetupContext): Promise<string[]> {
   return problems;
 }
 
-/** The processes that write to these paths, and that xcatha-setup does not stop by itself. */
-export function foreignWriters(
-  paths: readonly string[],
-  { units, database }: Pick<SetupContext, 'units' | 'database'>,
-): Writer[] {
-  const own = [...units.map(({ name }) => name), ...loggerUnits, ...bootUnits(database), ...runningServices(database)];
-  return writersOf(paths).filter(({ pid, unit = '' }) => pid !== process.pid && !own.includes(unit));
-}
-
-function writerProblems(context: SetupContext): string[] {
+async function writerProblems(context: SetupContext): Promise<string[]> {
   const { directory, newShares } = context;
   const local = shareAttachments(directory, newShares).filter(
     (attachment) => attachmentState(attachment) !== 'attached',
   );
-  const writers = foreignWriters(
-    local.map(({ path }) => path),
-    context,
-  );
+  const paths = local.map(({ path }) => path);
+  const writers = await awaitWriters(() => foreignWriters(paths, context), patienceMs.plan);
   return writers.map(({ program, pid, unit, place }) => {
     const advice =
       unit === undefined ? 'end it, or leave that directory' : `add --unit ${unit}, or stop that service first`;

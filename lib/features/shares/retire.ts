@@ -8,7 +8,8 @@ import { currentExports } from '../../host/exports';
 import { freeName, isBelow, trimSlash } from '../../host/files/paths';
 import { processesUsing } from '../../host/programs/processes';
 import { runOk } from '../../host/programs/run';
-import { type Attachment, attachmentState, hasOwnFileSystem } from '../../host/storage/attachment';
+import { type Attachment, attachmentState } from '../../host/storage/attachment';
+import { visibleTree } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';
 import { mountsBelow, mountText, outermost } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
@@ -17,35 +18,38 @@ import { queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
 import { detachOne } from '../../shared-data/stop';
 import { usedPlaces } from '../../site/facts/unshared-paths';
-import { listText, sampleText } from '../../site/finding';
+import { listText } from '../../site/finding';
 import { dropListing } from '../../steps/changed-files';
 import {
   existsOnStorage,
   finishCopy,
   flushStorage,
-  isFile,
   killOrphanCopies,
-  mirrorTree,
   moveTree,
   preCopy,
   removeEmptyParents,
 } from '../../steps/copy';
 import {
   formerPath,
-  localSpaceProblem,
+  isUpdatedInPlace,
   replacedFilesDirectory,
   stagedCopy,
   stagingPath,
   swapIntoPlace,
+  untouchedMountWarnings,
+  updateInPlace,
 } from '../../steps/local-copy';
+import { localSpaceProblem } from '../../steps/local-space';
 import { sizeText, totalSize } from '../../steps/space';
 import { type Step, StepPlan, type StepRun } from '../../steps/step';
+import { listLocal } from '../../steps/switch/covered';
+import { recordListing } from '../../steps/switch/listing';
+import { foreignWriters, otherWriters, patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
 import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
+import { forgetListings } from '../../xcat/records/listings';
 import { manifestFile } from '../../xcat/records/manifest';
 import type { Retirable, Retirement } from '../feature';
-import { copyLateChanges } from './late-changes';
-import { foreignWriters } from './obstacles';
 
 // Each host copies a retired share to its own disk: the active one from the shared directory, the other from the copy that is kept there.
 
@@ -71,9 +75,8 @@ async function sourcesOf({ directory, paths, storage }: Retirement): Promise<Att
   return found;
 }
 
-/** A local file system is out of reach while the shared data covers it, and is updated in place later. */
 function toStage(sources: readonly Attachment[]): Attachment[] {
-  return sources.filter((one) => !hasOwnFileSystem(one));
+  return sources.filter((one) => !isUpdatedInPlace(one));
 }
 
 const hasPaths = (context: Retirement) => context.paths.length > 0;
@@ -104,6 +107,11 @@ export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement>
     const copies = toStage(await sourcesOf(work.context)).map(stagedCopy);
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
+    await requireNoWriters(
+      () => foreignWriters(work.context.paths, servicesOf(work.context)),
+      patienceMs.afterCopy,
+      work,
+    );
   },
 
   async undo({ memo: { staged } }) {
@@ -127,7 +135,8 @@ function missingProblems({ paths, directory, storage, node }: Retirement, source
 }
 
 /** What depends on the paths as they are. */
-async function useProblems({ paths, registered, cluster, settings }: Retirement): Promise<string[]> {
+async function useProblems(context: Retirement): Promise<string[]> {
+  const { paths, registered } = context;
   const read = (table: string) => readTable(table, Deadline.in(limitMs));
   const places = registered.shares.length > 0 ? await usedPlaces(read) : [];
   const needed = places.filter(({ path, kind }) => kind !== 'input' && isBelow(path, registered.shares));
@@ -139,15 +148,17 @@ async function useProblems({ paths, registered, cluster, settings }: Retirement)
     ),
     ...[...exported].map((path) => `${path} is exported by NFS, and its clients would lose it: end the export first`),
     ...mounts.map((mount) => `${mountText(mount)} is mounted inside a retired path: unmount it first`),
-    ...foreignWriters(paths, { units: registeredUnits(cluster.cib), database: settings.database }).map(
-      ({ program, pid, place }) => `${program} (${pid}) uses ${place}, and its writes would be lost: stop it first`,
-    ),
+    ...(await writerProblems(paths, servicesOf(context))),
   ];
 }
 
+function servicesOf({ cluster, settings }: Retirement) {
+  return { units: registeredUnits(cluster.cib), database: settings.database };
+}
+
 interface LastCopyMemo {
-  /** When the copy began, in ms. */
-  readonly copiedAt: number;
+  /** The sides that are listed. Earlier releases have none. */
+  readonly listed?: readonly string[];
 }
 
 export const lastCopy: Step<LastCopyMemo, Retirement> = {
@@ -171,12 +182,16 @@ export const lastCopy: Step<LastCopyMemo, Retirement> = {
     const attached = sources.filter((one) => attachmentState(one) === 'attached').map(({ path }) => path);
     if (!(await waitUntil(() => processesUsing(attached).length === 0, Deadline.in(10_000))))
       throw new Error(`${listText(attached)} is still in use by ${processNamesText(processesUsing(attached))}`);
-    await note({ copiedAt: Date.now() });
+    await note({ listed: sources.flatMap(({ path, source }) => [path, source]) });
+    for (const attachment of sources) await listLocal(attachment);
     for (const copy of toStage(sources).map(stagedCopy)) {
+      await recordListing(copy.from, visibleTree(copy.from));
       await finishCopy(copy, work, { mayChange: true });
       await flushStorage(copy.to);
     }
   },
+
+  undo: async ({ memo }) => forgetListings(memo.listed ?? []),
 };
 
 export const paths: Step<never, Retirement> = {
@@ -188,14 +203,17 @@ export const paths: Step<never, Retirement> = {
   async check({ paths: all, directory, registered, journal, others }) {
     const plan = all.flatMap((path) => [
       ...(registered.shares.includes(path) ? [`unmount ${path}`] : []),
-      hasOwnFileSystem({ path, source: directory + path })
+      isUpdatedInPlace({ path, source: directory + path })
         ? `update ${path}, and save the replaced files in ${join(path, replacedFilesDirectory(path, journal.set))}`
         : `rename the old local ${path} to ${formerPath(path)}, and put the copy in its place`,
     ]);
     const warnings = (registered.shares.length > 0 ? others : []).map(
       (name) => `${name} keeps its old content of ${listText(registered.shares)} until you run the same command there`,
     );
-    return { ...StepPlan.todo(...plan), warnings };
+    const ofMounts = all.flatMap((path) =>
+      untouchedMountWarnings({ path, source: directory + path }, retiredCopy(directory, path)),
+    );
+    return { ...StepPlan.todo(...plan), warnings: [...warnings, ...ofMounts] };
   },
 
   async run(work) {
@@ -208,23 +226,13 @@ export const paths: Step<never, Retirement> = {
 
 /** `source` is undefined if the storage has left this node since the last copy. */
 async function putInPlace(path: string, source: string | undefined, work: StepRun<never, Retirement>): Promise<void> {
-  const { context, warn } = work;
-  const { directory, journal } = context;
-  const isInPlace = hasOwnFileSystem({ path, source: directory + path });
-  await detachOne(shareddata.name, path, Deadline.in(limitMs), warn);
-  if (isInPlace) {
-    if (source === undefined) throw new Error(`${directory} is not mounted here: make this node active`);
-    await mirrorTree(source, path, { ...work, keepIn: replacedFilesDirectory(path, journal.set) });
-    return flushStorage(path);
-  }
-  const former = swapIntoPlace(path);
-  const { copiedAt } = journal.entry('retire-last-copy')?.memo as LastCopyMemo;
-  const conflicts = source === undefined ? [] : await copyLateChanges(source, path, copiedAt);
-  // Between the unmount and the renames, the old content was visible for a moment.
-  if (former !== undefined && !isFile(former))
-    conflicts.push(...(await copyLateChanges(former, path, copiedAt, 'outdated')));
-  await flushStorage(path);
-  if (conflicts.length > 0) warn(`written during the switch, and not merged into ${path}: ${sampleText(conflicts)}`);
+  const { directory, journal } = work.context;
+  const isInPlace = isUpdatedInPlace({ path, source: directory + path });
+  await requireNoWriters(() => otherWriters([path]), patienceMs.outage, work);
+  await detachOne(shareddata.name, path, Deadline.in(limitMs), work.warn);
+  if (!isInPlace) return swapIntoPlace(path, source, work);
+  if (source === undefined) throw new Error(`${directory} is not mounted here: make this node active`);
+  await updateInPlace({ path, source }, journal.set, work);
 }
 
 export function stayingShares({ request }: Retirement, cib: Cib): string[] {

@@ -28,12 +28,14 @@ import {
   removeIncoming,
 } from '../../steps/copy';
 import { localSize, outageText, sizeText, spaceProblem } from '../../steps/space';
-import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
+import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../steps/step';
+import { collectCovered, listLocal, mergeIntoShared } from '../../steps/switch/covered';
+import { foreignWriters, otherWriters, patienceMs, requireNoWriters } from '../../steps/switch/writers';
 import { attachedBy } from '../../xcat/attached';
 import { shareAttachments } from '../../xcat/layout';
+import { forgetListings } from '../../xcat/records/listings';
 import { addToManifest, readManifest } from '../../xcat/records/manifest';
 import { runningSiteUnits, startUnits, stopUnits } from '../units/steps';
-import { attachWithLateChanges } from './late-changes';
 import { shareProblems } from './obstacles';
 
 const limitMs = 60_000;
@@ -106,27 +108,29 @@ export const shares: Step<SharesMemo> = {
   },
 
   async run(work) {
-    const { context, note, progress, warn } = work;
+    const { context, note, progress } = work;
     const { directory, node, manifest } = context;
     if (!manifest) return;
-    if (work.memo) await finish(work.memo, warn);
+    if (work.memo) await finish(work.memo, work);
     const local = localAmong(directory, context.newShares);
     await preCopy(
       local.map(({ path }) => incomingCopy(path, directory, node)),
       work,
     );
+    const paths = local.map(({ path }) => path);
+    await requireNoWriters(() => foreignWriters(paths, context), patienceMs.afterCopy, work);
     const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await toPause(context, local)) };
     await note(memo);
     await pause(memo, local, progress);
     for (const attachment of local) await switchOver(attachment, work);
     await removeIncoming(context.newShares, incomingDirectory(directory, node));
-    await finish(memo, warn);
+    await finish(memo, work);
     await note({ ...memo, moved: [], units: [], resources: [] });
   },
 
   /** A path that is already attached may have been written to, so it stays shared. */
-  async undo({ memo, warn }) {
-    for (const path of await finish(memo, warn)) warn(`${path} stays shared`);
+  async undo({ memo, ...io }) {
+    for (const path of await finish(memo, io)) io.warn(`${path} stays shared`);
   },
 };
 
@@ -173,27 +177,23 @@ export async function pause(
   if (resources.length > 0) progress(`stopping ${resources.join(', ')}`);
   await setStopped(resources, true);
   await pauseLoggers(paths, Deadline.in(limitMs));
-  // Check twice, to ignore short-lived writers.
-  const lasting = () => writersOf(paths).filter(({ pid }) => pid !== process.pid);
-  const first = lasting();
-  const writer = first.length > 0 && lasting().find(({ pid }) => first.some((one) => one.pid === pid));
-  if (writer) throw new Error(`${writer.program} (${writer.pid}) still uses ${writer.place}`);
+  await requireNoWriters(() => otherWriters(paths), patienceMs.outage, { progress });
 }
 
 /** Copies a path for the last time, and attaches the copy. */
 async function switchOver(attachment: Attachment, work: StepRun<SharesMemo>): Promise<void> {
-  const { context, warn } = work;
-  const { directory, node, options } = context;
+  const { directory, node, options } = work.context;
   const { path, source } = attachment;
   const copy = incomingCopy(path, directory, node);
-  const copiedAt = Date.now();
+  await listLocal(attachment);
   await finishCopy(copy, work, { checksum: options.checksum, mayChange: true });
   await makeParents(path, directory);
   await moveTree(copy.to, source);
   dropListing(copy.to);
   await flushStorage(directory);
-  const attach = () => attachAnother(shareddata.name, attachment, Deadline.in(limitMs));
-  await attachWithLateChanges([attachment], { directory, since: copiedAt, warn }, attach);
+  await requireNoWriters(() => otherWriters([path]), patienceMs.outage, work);
+  await attachAnother(shareddata.name, attachment, Deadline.in(limitMs));
+  await mergeIntoShared(attachment, directory, work.warn);
 }
 
 /**
@@ -202,7 +202,7 @@ async function switchOver(attachment: Attachment, work: StepRun<SharesMemo>): Pr
  */
 async function finish(
   { directory, node, moved, units, resources }: SharesMemo,
-  warn: (text: string) => void,
+  io: Pick<StepIo, 'progress' | 'warn'>,
 ): Promise<string[]> {
   try {
     await killOrphanCopies(incomingDirectory(directory, node));
@@ -220,12 +220,14 @@ async function finish(
     await addToManifest(directory, attached, Deadline.in(limitMs));
     const added = attached.filter((path) => !registered.includes(path));
     if (added.length > 0) await setParameter(shareddata.name, 'shares', [...registered, ...added].join(','));
+    forgetListings(moved.filter((path) => ![...attached, ...registered].includes(path)));
+    await collectCovered(shareAttachments(directory, attached), directory, io);
     return attached;
   } finally {
     await resumeLoggers(Deadline.in(limitMs));
     await setStopped(resources, false);
     // If the management node has moved meanwhile, the units would run on local data.
-    if (attachedBy(shareddata.name)) await startUnits(units, warn);
+    if (attachedBy(shareddata.name)) await startUnits(units, io.warn);
   }
 }
 

@@ -1,8 +1,8 @@
-import { lstatSync, readlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync, statSync } from 'node:fs';
 import { attempt } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { isBelow } from '../files/paths';
-import { allProcesses, openFiles, programName } from './processes';
+import { allProcesses, ancestors, openFiles, openFileTarget, programName } from './processes';
 
 /** A process that would go on writing to a path's old content after something is mounted over the path. */
 export interface Writer {
@@ -12,6 +12,8 @@ export interface Writer {
   readonly unit: string | undefined;
   /** The file that it has open for writing, or its current directory. */
   readonly place: string;
+  /** The link in /proc/PID that leads there. */
+  readonly link: string;
 }
 
 /** The processes that have a file in these paths open for writing, or their current directory there. No storage is touched. */
@@ -20,8 +22,25 @@ export function writersOf(paths: readonly string[]): Writer[] {
     const file = openFiles(pid).find(({ fd, target }) => isBelow(target, paths) && isWritable(pid, fd));
     const place = file?.target ?? attempt(() => readlinkSync(`/proc/${pid}/cwd`));
     if (place === undefined || !isBelow(place, paths)) return [];
-    return [{ pid, program: programName(pid), unit: unitOf(pid), place }];
+    return [{ pid, program: programName(pid), unit: unitOf(pid), place, link: file ? `fd/${file.fd}` : 'cwd' }];
   });
+}
+
+/** This process, those that have started it, and those that read their output from a pipe, such as tee. All end only after it. */
+export function callers(): Set<number> {
+  const found = new Set(ancestors());
+  const inputs = allProcesses().map((pid) => ({ pid, input: openFileTarget(pid, '0') }));
+  for (const caller of found) {
+    const outputs = ['1', '2'].map((fd) => openFileTarget(caller, fd));
+    for (const { pid, input } of inputs) if (input?.startsWith('pipe:') && outputs.includes(input)) found.add(pid);
+  }
+  return found;
+}
+
+/** Whether the name of a writer's place now leads elsewhere, because something was mounted over it. */
+export function isOnCoveredSide({ pid, link, place }: Writer): boolean {
+  const [held, named] = [`/proc/${pid}/${link}`, place].map((path) => attempt(() => statSync(path)));
+  return held !== undefined && held.nlink > 0 && (held.dev !== named?.dev || held.ino !== named.ino);
 }
 
 /** The link of a file descriptor has the mode in which the file was opened. */

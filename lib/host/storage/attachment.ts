@@ -1,6 +1,5 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { readLocalFile } from '../files/local-file';
 import { isThere, linkTarget } from '../files/paths';
 import { isBindOf, type Mount, mountAt, readMounts } from './mounts';
 
@@ -63,13 +62,6 @@ export function attachmentState(attachment: Attachment, mounts = readMounts()): 
 export function hasOwnFileSystem({ path, source }: Attachment, mounts = readMounts()): boolean {
   const there = mounts.filter(({ mountPoint }) => mountPoint === path);
   return there.length > (isBindOf(mounts, path, source) ? 1 : 0);
-}
-
-/** The size in bytes of the disk under that local file system. Undefined if it has no block device of its own, as with Btrfs and NFS. */
-export function ownDiskSize(path: string): number | undefined {
-  const own = readMounts().find(({ mountPoint }) => mountPoint === path);
-  const sectors = own && readLocalFile(`/sys/dev/block/${own.device}/size`);
-  return sectors === undefined ? undefined : Number(sectors) * 512;
 }
 
 /** Returns the attachments that are not attached, reading the mount table once. */

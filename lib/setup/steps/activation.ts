@@ -15,6 +15,7 @@ import { keysRecord } from '../../role-state/root-keys';
 import { claimant, releaseOwnership } from '../../shared-data/owner';
 import { engineHere } from '../../site/facts/own-xcat';
 import { networkServices, restartTftp, startXcatd, stopServices } from '../../site/local-services';
+import { staysStopped } from '../../steps/membership';
 import {
   isActiveHere,
   needsActivation,
@@ -24,10 +25,13 @@ import {
   type Step,
   StepPlan,
 } from '../../steps/step';
+import { mergeIntoShared } from '../../steps/switch/covered';
+import { patienceMs, requireNoWriters } from '../../steps/switch/writers';
+import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
-import { type DataMemo, manifestOf } from './data';
-import { attachFollowing, detachFollowing } from './late-files';
+import { manifestOf } from './data';
+import { awaitWritersOfCopy, writersIn } from './late-files';
 
 /**
  * During the set-up, the first node temporarily acts as the management node: xCAT runs on the copy, at the virtual address. The agents
@@ -123,10 +127,6 @@ export function trialSetting(context: SetupContext): AgentEnvironment {
   };
 }
 
-function lastPassAt({ journal }: SetupContext): number | undefined {
-  return (journal.entry('data')?.memo as DataMemo | undefined)?.copiedAt;
-}
-
 /** Starts xCAT on the copy. All later changes go there, so this node's local data stays unchanged. */
 export const links: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
   id: 'links',
@@ -138,23 +138,28 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
     return StepPlan.todo(agentCommand(shareddata, 'start'), 'start xcatd and its database');
   },
 
-  async run({ context, note, progress, warn }) {
-    const { database } = context;
+  async run(work) {
+    const { context, note, progress, warn } = work;
+    const { database, directory, attachments } = context;
     const setting = trialSetting(context);
     await note({ database, setting });
     // A killed run may have left xcatd running.
     await stopServices(database, progress, context.options.restore ? [] : networkServices());
-    await attachFollowing({ context, warn }, lastPassAt(context), () => runAgent(shareddata, 'start', setting));
+    await requireNoWriters(writersIn(context), patienceMs.outage, work);
+    await runAgent(shareddata, 'start', setting);
     await restartTftp();
+    for (const attachment of attachments) await mergeIntoShared(attachment, directory, warn);
     progress('starting xcatd');
     // If a migration to another engine was killed, cfgloc in the copy shows which engine has the tables.
     await startXcatd(engineHere() === 'sqlite' ? 'sqlite' : database);
   },
 
-  async undo({ memo: { database, setting }, progress }) {
+  async undo({ memo: { database, setting }, progress, warn }) {
+    await awaitWritersOfCopy({ attachments: currentAttachments(), units: [], database }, { progress, warn });
     // The servers of boot files would keep the shared directory busy.
     await stopServices(database, progress, ['named', 'dhcpd']);
     await runAgent(shareddata, 'stop', setting);
+    warn("xCAT's tables and /etc/xcat are as before the set-up: repeat any xCAT command that you ran during it");
   },
 };
 
@@ -175,14 +180,20 @@ export const deactivate: Step = {
     return StepPlan.todo("stop xCAT's services", agentCommand(shareddata, 'stop'), agentCommand(xcatVip, 'stop'));
   },
 
-  async run({ context, progress }) {
+  async run(work) {
+    const { context, progress, say } = work;
     const { database, manifest, directory, hold } = context;
     const setting = trialSetting(context);
+    await awaitWritersOfCopy(context, work);
     await stopServices(database, progress);
     if (!manifest) await manifestFile(directory).write(manifestOf(context), Deadline.in(limitMs));
     // The agent releases the directory.
     await hold.pause();
-    await detachFollowing(context, lastPassAt(context), () => runAgent(shareddata, 'stop', setting));
+    await runAgent(shareddata, 'stop', setting);
+    if (staysStopped(context))
+      say(
+        'until the group starts, files written to the shared paths stay on this node: xcatha-setup check then names them',
+      );
     await stopExtraVips(context.node);
     await runAgent(xcatVip, 'stop', setting);
   },

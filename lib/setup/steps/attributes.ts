@@ -36,6 +36,7 @@ import {
   type Step,
   StepPlan,
 } from '../../steps/step';
+import { ignoreInCopies } from '../../steps/switch/listing';
 import { attachedSet } from '../../xcat/attached';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { readTable, siteOf } from '../../xcat/client';
@@ -70,6 +71,7 @@ export const attributes: Step<AttributesMemo> = {
         const words = wordsToReplace(references.files, references.addressing.exchange);
         await note({ attempts: [...attemptsIn(context), { changes: references.changes, words }] });
       }
+      ignoreInCopies(context.attachments, references.files);
       return references;
     }, work);
     if (context.mode === 'join') await updateConsoles(changesIn(context), work);

@@ -1,33 +1,33 @@
 import { join } from 'node:path';
+import { registeredUnits } from '../../cluster/state/followers';
 import { reopenLogs } from '../../host/programs/loggers';
-import { type Attachment, attachmentState, hasOwnFileSystem } from '../../host/storage/attachment';
+import { type Attachment, attachmentState } from '../../host/storage/attachment';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
+import { queryCib } from '../../pacemaker/access';
 import { readOwner } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
 import { listText } from '../../site/finding';
 import { readCopyProgress, savedProgress, writeCopyProgress } from '../../site/removal-progress';
-import {
-  finishCopy,
-  flushStorage,
-  isFile,
-  leftOutText,
-  mirrorTree,
-  operands,
-  preCopy,
-  removeRecord,
-} from '../../steps/copy';
+import { finishCopy, flushStorage, isFile, leftOutText, operands, preCopy, removeRecord } from '../../steps/copy';
 import {
   formerPath,
-  localSpaceProblem,
+  isUpdatedInPlace,
   replacedFilesDirectory,
   stagedCopy,
   stagingPath,
   swapIntoPlace,
+  untouchedMountWarnings,
+  updateInPlace,
 } from '../../steps/local-copy';
+import { localSpaceProblem } from '../../steps/local-space';
 import { outageText, sizeText, totalSize } from '../../steps/space';
 import { type RemovalContext, type RemovalStep, StepPlan } from '../../steps/step';
+import { listLocal } from '../../steps/switch/covered';
+import { patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
 import { attachedSet } from '../../xcat/attached';
+import { isListed } from '../../xcat/records/listings';
+import { isMerged, switchedPlaces, writersIn } from './late-files';
 
 const smallMs = 15_000;
 /** How long a removal stops the services, apart from the last pass of the copy. */
@@ -40,9 +40,12 @@ export const preCopyBack: RemovalStep = {
 
   async check(context) {
     if (!context.takesData || !attachedSet()) return StepPlan.unneeded('the management node does not run here');
+    const switched = await switchedBy(context);
+    const problems = await writerProblems(switchedPlaces(switched), switched);
+    if (problems.length > 0) return StepPlan.impossible(...problems);
     const staged = pathsToStage(context);
     const size = await totalSize(staged.map(({ source }) => source));
-    const inPlace = context.attachments.filter((one) => hasOwnFileSystem(one)).map(({ path }) => path);
+    const inPlace = context.attachments.filter((one) => isUpdatedInPlace(one)).map(({ path }) => path);
     const later =
       inPlace.length > 0
         ? `, and for copying what has changed since the set-up to the file system at ${listText(inPlace)}`
@@ -54,16 +57,29 @@ export const preCopyBack: RemovalStep = {
   },
 
   async run(work) {
-    const { directory, claim } = work.context;
-    await preCopy(pathsToStage(work.context).map(stagedCopy), work);
+    const { context } = work;
+    const { directory, claim, attachments } = context;
+    await preCopy(pathsToStage(context).map(stagedCopy), work);
+    // The data may have grown since the plan, and the next step deletes the group.
+    const shortage = await localSpaceProblem(attachments);
+    if (shortage) throw new Error(shortage);
+    const switched = await switchedBy(context);
+    for (const one of switched.attachments)
+      if (isMerged(one.path, context) && !isListed(one.path)) await listLocal(one);
+    await requireNoWriters(writersIn(switched), patienceMs.afterCopy, work);
     if ((await readOwner(directory, Deadline.in(smallMs)))?.claim !== claim)
       throw new Error('the management node has moved or restarted during the copy');
   },
 };
 
-/** A local file system is out of reach while the shared data covers it. */
+/** The paths of the data set, without the directories that only DNS, DHCP and the consoles use. */
+async function switchedBy({ attachments, manifest, database }: RemovalContext) {
+  const units = registeredUnits(await queryCib());
+  return { attachments: attachments.filter(({ path }) => manifest?.paths.includes(path)), units, database };
+}
+
 function pathsToStage({ attachments }: RemovalContext): Attachment[] {
-  return attachments.filter((attachment) => !hasOwnFileSystem(attachment));
+  return attachments.filter((attachment) => !isUpdatedInPlace(attachment));
 }
 
 /** Copies the data from the shared directory back to this node's disk. Neither the shared copy nor the old local data is deleted. */
@@ -88,11 +104,11 @@ export const copyBack: RemovalStep = {
     if (left.length === 0) return StepPlan.done('all data has been copied');
     const room = await localSpaceProblem(attachments.filter(({ path }) => left.includes(path)));
     if (room) return StepPlan.impossible(room);
-    return StepPlan.todo(
+    const plan = StepPlan.todo(
       ...attachments
         .filter(({ path }) => left.includes(path))
         .map(({ path, source }) => {
-          const now = hasOwnFileSystem({ path, source })
+          const now = isUpdatedInPlace({ path, source })
             ? `replaced files are saved in ${join(path, replacedFilesDirectory(path, set))}`
             : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${formerPath(path)}`;
           return `rsync ${operands(source, path)} (${now})`;
@@ -102,9 +118,14 @@ export const copyBack: RemovalStep = {
       ),
       `${directory} keeps its copy`,
     );
+    return {
+      ...plan,
+      warnings: attachments.flatMap((one) => (left.includes(one.path) ? untouchedMountWarnings(one) : [])),
+    };
   },
 
-  async run({ context, progress, stop }) {
+  async run(work) {
+    const { context } = work;
     const { attachments, directory, hold, set } = context;
     const known = readCopyProgress(set, context.claim);
     await hold.take();
@@ -117,21 +138,18 @@ export const copyBack: RemovalStep = {
     for (const { path, source } of attachments) {
       if (copied.paths.includes(path)) continue;
       await hold.require();
-      if (hasOwnFileSystem({ path, source })) {
-        const copying = { progress: (text: string) => progress(`${path}: ${text}`), stop };
-        // A mount point cannot be renamed, so update it in place. It still has the data as the set-up copied it.
-        await mirrorTree(source, path, { ...copying, keepIn: replacedFilesDirectory(path, set) });
-        await flushStorage(path);
+      if (copied.placing !== path && isUpdatedInPlace({ path, source })) {
+        await updateInPlace({ path, source }, set, work);
         copied = await writeCopyProgress({ ...copied, paths: [...copied.paths, path] });
         continue;
       }
       if (copied.placing !== path) {
-        await finishCopy(stagedCopy({ path, source }), { progress, stop });
+        await finishCopy(stagedCopy({ path, source }), work);
         await flushStorage(stagingPath(path));
         await hold.require();
         copied = await writeCopyProgress({ ...copied, placing: path });
       }
-      swapIntoPlace(path);
+      await swapIntoPlace(path, undefined, work);
       const { placing: _placed, ...rest } = copied;
       copied = await writeCopyProgress({ ...rest, paths: [...copied.paths, path] });
     }

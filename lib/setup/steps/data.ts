@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { runningSiteUnits, stopUnits } from '../../features/units/steps';
+import { resolveLinks } from '../../host/files/atomic-file';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run, runOk } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -13,12 +14,14 @@ import {
   attachmentState,
   notAttached,
 } from '../../host/storage/attachment';
+import { visibleTree } from '../../host/storage/local-tree';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { roleStateDirectory } from '../../role-state/role-state';
 import { unitsOf } from '../../services/catalogue';
 import { sharedServiceDirectories } from '../../services/data/directories';
+import { siteConfigurations } from '../../services/data/site-configuration';
 import { runsTftp } from '../../services/xcatd/service';
 import { claimant, readOwner, releaseOwnership } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
@@ -53,12 +56,16 @@ import {
 import { staysStopped } from '../../steps/membership';
 import { localSize, outageText, sizeText, spaceProblem, walkMs } from '../../steps/space';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
+import { listLocal } from '../../steps/switch/covered';
+import { ignoreInCopies, recordListing } from '../../steps/switch/listing';
+import { patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
 import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { forgetListings } from '../../xcat/records/listings';
 import { copiedBackFile, type Manifest, manifestFile } from '../../xcat/records/manifest';
 import { type Origin, originFile } from '../../xcat/records/origin';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { mayChangeLate } from './late-files';
+import { mergeBack, mergedPaths, switchedPlaces, writersIn } from './late-files';
 
 const smallMs = 15_000;
 /** How long the set-up stops xcatd, apart from the last pass of the copy, and the network services. */
@@ -80,8 +87,6 @@ export interface DataMemo extends PreCopyMemo {
   readonly moved: readonly string[];
   /** The undo of the step "pre-copy" follows. A restore and earlier releases lack that step. */
   readonly isPreCopied?: true;
-  /** When the last pass began (ms). Earlier releases do not note it. */
-  readonly copiedAt?: number;
 }
 
 /** Copies the bulk of the data to the staging directory, before anything on this node is changed. */
@@ -116,6 +121,7 @@ export const preCopyData: Step<PreCopyMemo> = {
     });
     await work.context.hold.take();
     await preCopyAll(work);
+    await requireNoWriters(writersIn(work.context), patienceMs.afterCopy, work);
   },
 
   async undo({ memo, warn }) {
@@ -150,6 +156,11 @@ export const data: Step<DataMemo> = {
       ...attachments.map((attachment) => attachProblem(attachment, context.attach)),
       ownerProblem(context),
       await foreignDataProblem(context),
+      // The step "shares" has other advice for its paths.
+      ...(await writerProblems(
+        switchedPlaces(context).filter((path) => !context.shares.includes(path)),
+        context,
+      )),
     ];
     const problems = found.filter((problem) => problem !== undefined);
     if (problems.length > 0) return StepPlan.impossible(...problems);
@@ -192,18 +203,23 @@ export const data: Step<DataMemo> = {
     progress('recording file owners');
     const origin = await originOf(work);
     const site = await ownSite();
+    const merged = await mergedPaths(context);
     if (memo.moved.length === 0) await preCopyAll(work);
+    await requireNoWriters(writersIn(context), patienceMs.serving, work);
     await hold.require();
     await stopWriters(site, work);
-    // A path that a killed run has moved is not copied again.
-    const copiedAt = memo.copiedAt ?? Date.now();
-    await finishAll(work, memo).finally(() => resumeLoggers(Deadline.in(smallMs)));
+    await finishAll(work, memo, merged).finally(() => resumeLoggers(Deadline.in(smallMs)));
+    // The step "service-data" rewrites these.
+    ignoreInCopies(
+      attachments,
+      siteConfigurations(site).flatMap(({ files }) => [...files.keys()].map(resolveLinks)),
+    );
     const moved: string[] = [...memo.moved];
     for (const { path, source } of attachments) {
       await hold.require();
       if (await existsOnStorage(directory, source)) continue;
       moved.push(path);
-      await note({ ...memo, moved, copiedAt });
+      await note({ ...memo, moved });
       await makeParents(path, directory);
       await moveTree(join(incoming, path), source);
     }
@@ -234,7 +250,9 @@ export const data: Step<DataMemo> = {
       progress(`starting ${unit}`);
       await startUnit(unit, Deadline.in(120_000)).catch((error: unknown) => warn(messageOf(error)));
     }
-    if (!(await isOwnData(memo))) return;
+    if (!(await isOwnData(memo))) return forgetListings();
+    await mergeBack(directory, moved, warn);
+    forgetListings();
     await removeRecord(manifestFile(directory).path);
     await removeRecord(originFile(directory).path);
     await removeRecord(reserveDirectory(directory));
@@ -323,15 +341,17 @@ export async function isOwnData({ directory, node, moved }: Omit<DataMemo, 'runn
   return owner ? owner.node === node : moved.length > 0;
 }
 
-async function finishAll(work: StepRun<DataMemo>, { moved }: DataMemo): Promise<void> {
+async function finishAll(work: StepRun<DataMemo>, { moved }: DataMemo, merged: readonly string[]): Promise<void> {
   const { directory, node, attachments, hold, options } = work.context;
   for (const { path, source } of attachments) {
     if (moved.includes(path) && (await existsOnStorage(directory, source))) continue;
     await hold.require();
     const copy = incomingCopy(path, directory, node);
-    const mayChange = await mayChangeLate(path, work.context);
+    const mayChange = merged.includes(path);
+    if (mayChange) await listLocal({ path, source });
     if (existsSync(path)) await finishCopy(copy, work, { checksum: options.checksum, mayChange });
     else await runOk('mkdir', ['-p', copy.to], { timeoutMs: smallMs });
+    if (mayChange) await recordListing(source, visibleTree(copy.to));
   }
   work.progress('flushing to the storage');
   await flushStorage(directory);

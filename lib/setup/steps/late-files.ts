@@ -1,62 +1,104 @@
-import { closeSync, existsSync, openSync } from 'node:fs';
-import { attachWithLateChanges, mergeLateChanges } from '../../features/shares/late-changes';
-import { writersOf } from '../../host/programs/writers';
+import { filesOutside } from '../../database/outside-files';
+import type { FileLocation } from '../../database/provision';
+import { isBelow } from '../../host/files/paths';
+import type { Writer } from '../../host/programs/writers';
 import { type Attachment, attachmentState } from '../../host/storage/attachment';
-import { Deadline, waitUntil } from '../../ocf/deadline';
-import type { SetupContext, StepIo } from '../../steps/step';
-import { servedPaths } from '../../xcat/layout';
+import { visibleTree } from '../../host/storage/local-tree';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { existsOnStorage } from '../../steps/copy';
+import { isUnstarted } from '../../steps/membership';
+import { type SetupContext, type Step, type StepIo, StepPlan } from '../../steps/step';
+import { collectCovered, localChangesText } from '../../steps/switch/covered';
+import { intoLocal, mergeLateChanges } from '../../steps/switch/late-changes';
+import { awaitWriters, foreignWriters, patienceMs, type WaitIo, writersText } from '../../steps/switch/writers';
+import { attachmentsOf, configurationDirectory, isServerPath } from '../../xcat/layout';
+import { isListed, listedSides } from '../../xcat/records/listings';
 
-// Cron jobs and administrators write to /install and /tftpboot at any time, and the set-up cannot stop them. Their writes reach the first
-// node's own directories twice more: between the last pass and the step "links", and between "deactivate" and the first start.
+// The first node's paths are switched three times: to the copy in the step "links", back in "deactivate" or a rollback, and to the copy
+// again when the cluster starts the group. Jobs and administrators may write there at any time.
 
-type Work = Pick<StepIo, 'warn'> & { readonly context: SetupContext };
+/** Whether late changes to a path of the data set are merged. Those to xCAT's database cannot be, and a passive node keeps its own logs. */
+export function isMerged(path: string, { database }: Pick<SetupContext, 'database'>): boolean {
+  return path !== configurationDirectory && !isServerPath(path, database) && !isBelow(path, ['/var/log']);
+}
 
-function followed({ attachments, options }: SetupContext): Attachment[] {
+/** Those paths for a set-up. It changes the copy of the database, of which a share may hold a part, such as a tablespace. */
+export async function mergedPaths(context: SetupContext): Promise<string[]> {
+  const { attachments, shares, database, engine, options } = context;
   if (options.restore) return [];
-  return attachments.filter(({ path }) => servedPaths.includes(path) && existsSync(path));
+  const paths = attachments.map(({ path }) => path);
+  const layout = { sharedPaths: paths.filter((path) => !shares.includes(path)), directory: undefined, isLocal: true };
+  const ofDatabase: FileLocation[] = [];
+  for (const each of shares.length > 0 ? new Set([engine, database]) : [])
+    ofDatabase.push(...(await filesOutside({ ...layout, engine: each }, Deadline.in(60_000))));
+  return paths.filter((path) => isMerged(path, context) && !ofDatabase.some((file) => isBelow(file.path, [path])));
 }
 
-/** Whether a path may change during its last pass. A process that stays in it would go on writing to the original. */
-export async function mayChangeLate(path: string, context: SetupContext): Promise<boolean> {
-  const isUnused = () => writersOf([path]).every(({ program }) => program.includes('tftpd'));
-  return followed(context).some((one) => one.path === path) && waitUntil(isUnused, Deadline.in(1000));
+type Switched = Pick<SetupContext, 'attachments' | 'units' | 'database'>;
+
+/** The places in which a writer hinders a switch. One that has followed a link is seen in the source. */
+export function switchedPlaces({ attachments, database }: Omit<Switched, 'units'>): string[] {
+  return attachments.flatMap(({ path, source }) => (isServerPath(path, database) ? [] : [path, source]));
 }
 
-/** The runs that have copied the changes since the last pass. One that continues a killed run may find the paths attached already. */
-const upToDate = new WeakSet<SetupContext>();
-
-/** Runs `attach`, and copies what has changed since the last pass began at `copiedAt` (ms). */
-export async function attachFollowing(
-  { context, warn }: Work,
-  copiedAt: number | undefined,
-  attach: () => Promise<unknown>,
-): Promise<void> {
-  const local = copiedAt === undefined ? [] : followed(context).filter((one) => attachmentState(one) !== 'attached');
-  await attachWithLateChanges(local, { directory: context.directory, since: copiedAt ?? 0, warn }, attach);
-  if (local.length === followed(context).length) upToDate.add(context);
+export function writersIn(context: Switched): () => Writer[] {
+  return () => foreignWriters(switchedPlaces(context), context);
 }
 
-/** Open descriptors still lead to the node's own directories once the cluster has covered them. */
-const uncovered = new WeakMap<SetupContext, { since: number; originals: (readonly [Attachment, number])[] }>();
-
-/** Runs `detach`, and prepares `collectLateFiles`. */
-export async function detachFollowing(
-  context: SetupContext,
-  copiedAt: number | undefined,
-  detach: () => Promise<unknown>,
-): Promise<void> {
-  const since = upToDate.has(context) ? Date.now() : (copiedAt ?? Date.now());
-  await detach();
-  uncovered.set(context, { since, originals: followed(context).map((one) => [one, openSync(one.path, 'r')]) });
+/** Gives writers time before the paths are detached. Failing would not help them: a rollback detaches the paths too. */
+export async function awaitWritersOfCopy(context: Switched, io: WaitIo & Pick<StepIo, 'warn'>): Promise<void> {
+  const attachments = context.attachments.filter((one) => attachmentState(one) === 'attached');
+  const staying = await awaitWriters(writersIn({ ...context, attachments }), patienceMs.outage, io);
+  if (staying.length > 0) io.warn(`${writersText(staying)}, which is detached now: check its result, or run it again`);
 }
 
-/** Copies the files that were added while the paths were detached, if the cluster has attached them on this node. */
-export async function collectLateFiles({ context, warn }: Work): Promise<void> {
-  const { since = 0, originals = [] } = uncovered.get(context) ?? {};
-  uncovered.delete(context);
-  for (const [attachment, descriptor] of originals) {
-    if (attachmentState(attachment) === 'attached')
-      await mergeLateChanges(attachment, descriptor, { directory: context.directory, since, warn }, 'outdated');
-    closeSync(descriptor);
+/** For a rollback: repeats in the local paths what others have written to their copies. */
+export async function mergeBack(directory: string, paths: readonly string[], warn: StepIo['warn']): Promise<void> {
+  for (const { path, source } of attachmentsOf(directory, paths)) {
+    if (isListed(source) && (await existsOnStorage(directory, source)))
+      await mergeLateChanges(source, visibleTree(source), intoLocal(path, warn));
   }
 }
+
+/** The paths whose switch has not ended. */
+export function listedAttachments(directory: string): Attachment[] {
+  return attachmentsOf(
+    directory,
+    listedSides().filter((side) => isListed(side) && !isBelow(side, [directory])),
+  );
+}
+
+/** Copies what was written while the paths were detached. The node is set up by now, so a failure is only a warning. */
+export async function collectLateFiles(work: StepIo & { readonly context: SetupContext }): Promise<void> {
+  const { directory } = work.context;
+  await collectCovered(listedAttachments(directory), directory, work).catch((error: unknown) =>
+    work.warn(
+      `files that were written during the switch may be missing: ${messageOf(error)}; fix that and run xcatha-setup again`,
+    ),
+  );
+}
+
+/** Collects in a later run what the first could not: it ended before the group started here, or before a writer did. */
+export const lateFiles: Step = {
+  id: 'late-files',
+  name: 'the files written during the switch',
+  title: ({ node }) => `what was written on ${node} during the switch is in the shared data`,
+  applies: (context) =>
+    !context.options.restore && !isUnstarted(context) && listedAttachments(context.directory).length > 0,
+
+  async check({ directory, node }) {
+    const plan: string[] = [];
+    const warnings: string[] = [];
+    for (const attachment of listedAttachments(directory)) {
+      const files = await localChangesText(attachment);
+      if (files === undefined) continue;
+      if (attachmentState(attachment) === 'attached')
+        plan.push(`copy ${files} from the disk of ${node} to ${directory}`);
+      else warnings.push(`not in the shared data: ${files}; make ${node} active, and run xcatha-setup again`);
+    }
+    return { ...(plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('nothing can be copied now')), warnings };
+  },
+
+  run: collectLateFiles,
+};

@@ -76,7 +76,8 @@ export const firstStart: Step = {
 
   check: async () => StepPlan.todo('wait until all resources are started'),
 
-  async run({ context, stop, warn }) {
+  async run(work) {
+    const { stop, warn } = work;
     const isRunning = async () => (await clusterSituation().catch(() => undefined))?.activeNode !== undefined;
     let idle = 0;
     const isOver = async (): Promise<boolean> => {
@@ -86,9 +87,7 @@ export const firstStart: Step = {
     };
     await waitUntil(isOver, Deadline.in(settleMs), 1000);
     if (!(await isRunning())) warn('the management node does not run yet: xcatha-setup status says why');
-    await collectLateFiles({ context, warn }).catch((error: unknown) =>
-      warn(`files that were written to /install or /tftpboot during the switch may be missing: ${messageOf(error)}`),
-    );
+    await collectLateFiles(work);
   },
 };
 

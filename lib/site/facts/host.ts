@@ -29,6 +29,7 @@ import { latestSite, type Running, running } from '../../services/running';
 import { ownedUnitNames } from '../../services/selection';
 import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
+import { uncollectedFiles } from '../../xcat/records/listings';
 import { bootUnits } from '../local-services';
 import type { Settings } from './settings';
 
@@ -172,7 +173,15 @@ export function pathFacts({ attachments, attach }: Settings) {
     }
     const { path } = attachment;
     const mounts = strayMountTexts(currentAttachments().find((one) => one.path === path) ?? attachment);
-    return { ...attachment, state: attachmentState(attachment), newer: keptNewerDirectories(path), obstacle, mounts };
+    const uncollected = uncollectedFiles(path);
+    return {
+      ...attachment,
+      ...(uncollected !== undefined && { uncollected }),
+      state: attachmentState(attachment),
+      newer: keptNewerDirectories(path),
+      obstacle,
+      mounts,
+    };
   });
 }
 

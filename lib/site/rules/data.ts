@@ -4,6 +4,7 @@ import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import type { HostMentions } from '../../xcat/files/host-mentions';
 import { missingAdvice, missingLines } from '../../xcat/files/missing';
+import { listingsDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import { groupedBy } from '../../xcat/references/change';
 import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
@@ -78,11 +79,20 @@ export const dataChecks: readonly Check[] = [
   check('data-newer', 'no newer content is left outside the shared data', (look) => {
     settingsOrSkip(look);
     const newer = valueOrSkip(look.paths).flatMap((path) => path.newer);
-    if (newer.length === 0) return ok('no directory NAME.xcatha-newer');
-    return warning(
-      `${newer.join(', ')}: came into the place of a link to the shared data, and is not in it`,
-      'copy what is needed to the management node, then remove it here',
-    );
+    const uncollected = valueOrSkip(look.paths).flatMap((path) => path.uncollected ?? []);
+    const findings = [
+      newer.length > 0 &&
+        warning(
+          `${newer.join(', ')}: came into the place of a link to the shared data, and is not in it`,
+          'copy what is needed to the management node, then remove it here',
+        ),
+      uncollected.length > 0 &&
+        warning(
+          `written on this node during the set-up, and not in the shared data: ${uncollected.join(', ')}`,
+          `run xcatha-setup here while this node is active; to do without these files, delete ${listingsDirectory}`,
+        ),
+    ].flatMap((finding) => finding || []);
+    return findings.length > 0 ? mergeFindings(...findings) : ok('no directory NAME.xcatha-newer');
   }),
   check('data-retired', 'every host has the current data of the retired shares', (look) => {
     const cib = valueIfKnown(look.cluster)?.cib;

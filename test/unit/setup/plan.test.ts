@@ -30,7 +30,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
         'deactivate',
       ],
       ...['admission', 'join', 'interfaces', 'drbd-release', 'register'],
-      ...['options', 'former-nodes', 'probes', 'first-start'],
+      ...['options', 'former-nodes', 'probes', 'first-start', 'late-files'],
     ],
   );
 });
@@ -57,7 +57,16 @@ test('a removal goes backwards; the data set is left last', async (t) => {
 
 test('every step that changes something can take it back, works on the copy alone, or corrects the running pair', async (t) => {
   const without = plan.filter((step) => step.run && !step.undo).map((step) => step.id);
-  t.same(without, ['database', 'deactivate', 'admission', 'register', 'former-nodes', 'probes', 'first-start']);
+  t.same(without, [
+    'database',
+    'deactivate',
+    'admission',
+    'register',
+    'former-nodes',
+    'probes',
+    'first-start',
+    'late-files',
+  ]);
 });
 
 test('only the first node plays the management node, and only until it is deactivated', async (t) => {

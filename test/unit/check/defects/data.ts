@@ -91,6 +91,16 @@ export const dataDefects: readonly Defect[] = [
     }),
   },
   {
+    id: 'data-newer',
+    state: 'warning',
+    evidence: /during the set-up, and not in the shared data: \/install\/late/,
+    look: ({ paths }) => ({
+      paths: {
+        known: ('known' in paths ? paths.known : []).map((one) => ({ ...one, uncollected: `${one.path}/late` })),
+      },
+    }),
+  },
+  {
     id: 'data-mounts',
     state: 'warning',
     evidence: /\/install\/rootimg\/dev \(devtmpfs\)/,

@@ -1,7 +1,9 @@
 import { test } from 'tap';
 import { strayMounts } from '../../../../lib/host/storage/attaching';
+import { visibleTree } from '../../../../lib/host/storage/local-tree';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
 import { mountFilters, mountsPlan } from '../../../../lib/steps/copy';
+import { inPlaceCopies } from '../../../../lib/steps/local-copy';
 
 const host = `1 0 8:1 / / rw - ext4 /dev/sda1 rw
 2 1 8:16 / /shared rw - xfs /dev/sdb rw
@@ -35,4 +37,17 @@ test("mounts that the bind mount covers, and those that the site had before, are
     strayMounts(attachment, mounts).map(({ id }) => id),
     ['9', '10'],
   );
+});
+
+test('a removal updates a local disk below a path, and leaves a filer and an image alone', async (t) => {
+  const source = t.testdir({ disk: {}, filer: {}, iso: {} });
+  const mounts = parseMounts(`${host}7 1 8:32 / /install/disk rw - xfs /dev/sdc rw
+8 1 0:50 / /install/filer rw - nfs4 filer:/repos rw
+`);
+  const copies = inPlaceCopies({ path: '/install', source }, visibleTree('/install', mounts));
+  t.strictSame(
+    copies.map(({ to }) => to),
+    ['/install', '/install/disk'],
+  );
+  t.strictSame(copies[0]?.untouched, ['/iso', '/img[1]/dev', '/img[1]/dev/pts', '/disk', '/filer']);
 });

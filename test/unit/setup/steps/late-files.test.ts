@@ -1,62 +1,44 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type Test, test } from 'tap';
-import type * as LateFiles from '../../../../lib/setup/steps/late-files';
-import * as layout from '../../../../lib/xcat/layout';
+import { reportLateFiles } from '../../../../lib/daemons/late-files';
+import { visibleTree } from '../../../../lib/host/storage/local-tree';
+import { collectLateFiles, lateFiles, mergeBack, mergedPaths } from '../../../../lib/setup/steps/late-files';
+import { Journal } from '../../../../lib/site/journal';
+import { swapIntoPlace } from '../../../../lib/steps/local-copy';
+import { listLocal, mergeIntoShared } from '../../../../lib/steps/switch/covered';
+import { ignoreInCopies, recordListing } from '../../../../lib/steps/switch/listing';
+import { listedSides, uncollectedFiles } from '../../../../lib/xcat/records/listings';
+import { filesIn, startWriter, switchedPath, withoutPatience } from '../../steps/switch/support';
 import { sampleContext } from '../samples';
-
-/** The files of a tree, links as `-> target`. */
-function filesIn(directory: string, prefix = ''): Record<string, string> {
-  const entries = readdirSync(directory).flatMap((name) => {
-    const path = join(directory, name);
-    if (lstatSync(path).isDirectory()) return Object.entries(filesIn(path, `${prefix}${name}/`));
-    return [[prefix + name, lstatSync(path).isFile() ? readFileSync(path, 'utf8') : `-> ${readlinkSync(path)}`]];
-  });
-  return Object.fromEntries(entries);
-}
 
 const copied = { file: 'old', other: 'other', link: '-> other', 'images/one': 'one' };
 
 /** A first node just after the last pass over its install directory. */
-function firstNode(t: Test) {
-  const top = t.testdir({ install: { file: 'old', other: 'other', images: { one: 'one' } }, shared: {} });
-  const [path, directory, source] = [join(top, 'install'), join(top, 'shared'), join(top, 'shared/install')];
-  const shell = (script: string, cwd = top) => execFileSync('sh', ['-ec', script], { cwd });
-  shell('ln -s other install/link; touch -h -d 2020-01-01 install/*; cp -a install shared');
-  const copiedAt = Date.now();
-  const late = t.mockRequire<typeof LateFiles>('../../../../lib/setup/steps/late-files', {
-    '../../../../lib/xcat/layout': { ...layout, servedPaths: [path] },
-  });
-  const warnings: string[] = [];
-  const newRun = () => ({
-    context: sampleContext(join(top, 'journal.json'), { directory, attachments: [{ path, source }] }),
-    warn: (text: string) => void warnings.push(text),
-  });
-  let work = newRun();
-  /** Writes to whatever is at the path now. The pause lets the coarse clock of file times advance. */
-  const job = async (script: string) => {
-    await sleep(30);
-    shell(script, path);
-  };
-  const link = () => shell(`test -L install || { mv install own; ln -s '${source}' install; }`);
+async function firstNode(t: Test, more = ':') {
+  const node = switchedPath(t);
+  const { top, path, source, directory, attachment, shell, io } = node;
+  /** Writes to whatever is at the path now. */
+  const job = (script: string) => shell(script, path);
+  job(`printf old >file; printf other >other; mkdir images; printf one >images/one; ln -s other link; ${more}
+    find . -exec touch -h -d 2020-01-01 {} +; cp -a . "$source"`);
+  await listLocal(attachment);
+  await recordListing(source, visibleTree(source));
+  const context = sampleContext(join(top, 'journal.json'), { directory, attachments: [attachment] });
+  const link = () => shell('mv install install.xcatha-local; ln -s "$source" install');
   return {
+    ...node,
+    context,
     job,
     link,
-    source,
-    warnings,
-    restart: () => {
-      work = newRun();
-    },
     /** The step "links". `after` writes to the copy before the changes are merged. */
-    attach: (after = ':') =>
-      late.attachFollowing(work, copiedAt, () => {
-        link();
-        return job(after);
-      }),
-    detach: () => late.detachFollowing(work.context, copiedAt, async () => shell('rm install; mv own install')),
-    collect: () => late.collectLateFiles(work),
+    attach: (after = ':') => {
+      link();
+      job(after);
+      return mergeIntoShared(attachment, directory, io.warn);
+    },
+    detach: () => shell('rm install; mv install.xcatha-local install'),
+    collect: (progress = io.progress) => collectLateFiles({ ...io, progress, context }),
     /** The versions that were kept aside. */
     kept: () => {
       const kept = join(directory, '.xcatha/kept');
@@ -76,7 +58,7 @@ const cases: readonly [title: string, before: string, after: string, shared: Fil
   ['emptied', ': >file', ':', { ...copied, file: '' }],
   ['appended to in the copy', ':', 'printf er >>file', { ...copied, file: 'older' }],
   ['changed on both sides', 'printf one >file', 'printf two >file', { ...copied, file: 'two' }, { file: 'one' }],
-  ['a removed file stays in the copy', 'rm file', ':', copied],
+  ['a renamed file', 'mv file moved', ':', { ...unchanged, link, moved: file }],
   ['a new link', 'ln -s nowhere new', ':', { ...copied, new: '-> nowhere' }],
   ['a link with another target', 'ln -sf file link', ':', { ...copied, link: '-> file' }],
   ['a link changed on both sides', 'ln -sf a link', 'ln -sf b link', { ...copied, link: '-> b' }, { link: '-> a' }],
@@ -88,52 +70,130 @@ const cases: readonly [title: string, before: string, after: string, shared: Fil
 
 for (const [title, before, after, shared, kept] of cases) {
   test(`between the last pass and the switch: ${title}`, async (t) => {
-    const node = firstNode(t);
-    await node.job(before);
+    const node = await firstNode(t);
+    node.job(before);
     await node.attach(after);
     t.strictSame([filesIn(node.source), node.kept()], [shared, kept ? [kept] : []]);
-    t.equal(node.warnings.length, kept ? 1 : 0);
+    t.equal(node.warnings.filter((text) => !(kept && text.startsWith('deleted'))).length, kept ? 1 : 0);
   });
 }
 
 test('a script that was made executable is so in the copy', async (t) => {
-  const node = firstNode(t);
-  await node.job('chmod 750 file');
+  const node = await firstNode(t);
+  node.job('chmod 750 file');
   await node.attach();
   t.equal(lstatSync(join(node.source, 'file')).mode & 0o777, 0o750);
 });
 
-test('before the first start the original only adds files, and a second look finds nothing', async (t) => {
-  const node = firstNode(t);
+test('a deleted file stays in the copy, and is named', async (t) => {
+  const node = await firstNode(t);
+  node.job('rm file');
   await node.attach();
-  await node.detach();
-  await node.job('printf new >new; printf late >file; rm other');
-  node.link();
-  await node.collect();
-  await node.collect();
-  t.strictSame([filesIn(node.source), node.kept()], [{ ...copied, new: 'new' }, [{ file: 'late' }]]);
-  t.match(node.warnings.join('\n'), /^a file in .* is kept as .*\/install\/file$/);
-});
-
-test('nothing is copied if the cluster has not attached the path here', async (t) => {
-  const node = firstNode(t);
-  await node.attach();
-  await node.detach();
-  await node.job('printf new >new');
-  await node.collect();
   t.strictSame(filesIn(node.source), copied);
+  t.strictSame(node.warnings, [`deleted during the switch, but still there: ${node.path}/file`]);
 });
 
-test('a run that continues one killed during the switch still copies the new files', async (t) => {
-  const node = firstNode(t);
-  await node.job('printf new >new');
-  node.link();
-  node.restart();
-  // File times are compared with up to two seconds of slack.
-  await sleep(2100);
+test('two renamed directories are renamed in the copy, although their files have equal sizes and times', async (t) => {
+  const node = await firstNode(
+    t,
+    `mkdir -p next/a; printf two >next/one; touch images/only "next/a/$(printf '#\\n\\377')"`,
+  );
+  node.job('mv images former; mv next images');
   await node.attach();
-  await node.detach();
+  t.strictSame([node.shell('diff -r install.xcatha-local "$source" || :'), node.warnings], ['', []]);
+});
+
+test('nothing is written through a link that has replaced a directory in the copy', async (t) => {
+  const node = await firstNode(t);
+  node.job('printf new >images/new');
+  await node.attach('mv images ../outside; ln -s ../outside images');
+  t.strictSame([filesIn(join(node.source, '../outside')), node.kept()], [{ one: 'one' }, [{ 'images/new': 'new' }]]);
+});
+
+test('writes before the first start are collected, and a version that they replace is kept', async (t) => {
+  const node = await firstNode(t);
+  await node.attach('printf trial >other');
+  node.detach();
+  node.job('printf new >new; printf late >file; printf later >other');
   node.link();
   await node.collect();
-  t.strictSame([filesIn(node.source), node.warnings], [{ ...copied, new: 'new' }, []]);
+  t.strictSame(
+    [filesIn(node.source), node.kept()],
+    [{ ...copied, new: 'new', file: 'late', other: 'later' }, [{ other: 'trial' }]],
+  );
+  t.strictSame(listedSides(), []);
+});
+
+test('a download that is open across the switch is waited for, and arrives whole', async (t) => {
+  const node = await firstNode(t);
+  const { finish } = await startWriter(t, node.top, 'exec 3>install/iso; printf 1 >&3', 'printf 2345 >&3');
+  await node.attach();
+  await node.collect(finish);
+  t.strictSame([filesIn(node.source), node.warnings], [{ ...copied, iso: '12345' }, []]);
+});
+
+test('a job that stays in the covered directory is named, and a later run collects its files', async (t) => {
+  const node = await firstNode(t);
+  withoutPatience(t);
+  const { pid, finish } = await startWriter(t, node.path, ':', 'printf new >new');
+  await node.attach();
+  await node.collect();
+  t.match(node.warnings, [`sh (${pid}) uses`]);
+  await finish();
+  t.match(await lateFiles.check(node.context), { state: 'todo', plan: [`copy ${node.path}/new`] });
+  await node.collect();
+  t.strictSame(filesIn(node.source), { ...copied, new: 'new' });
+});
+
+/** One run of the timer on a node that is set up. */
+function runTimer(t: Test, directory: string, activeNode: string | undefined): Promise<void> {
+  t.capture(Journal, 'read', () => ({ options: { directory } }));
+  t.capture(require('../../../../lib/cluster/state/situation'), 'clusterSituation', async () => ({ activeNode }));
+  return reportLateFiles(() => {});
+}
+
+test('files written while the group waits for the last node are reported, and collected once this node is active', async (t) => {
+  const node = await firstNode(t);
+  await runTimer(t, node.directory, undefined);
+  node.job('printf new >new');
+  await runTimer(t, node.directory, 'mn2');
+  await node.collect();
+  t.strictSame([filesIn(node.source), uncollectedFiles(node.path)], [copied, `${node.path}/new`]);
+  t.match(await lateFiles.check(node.context), { state: 'unneeded', warnings: [/new; make \S+ active/] });
+  node.link();
+  await node.collect();
+  t.strictSame([filesIn(node.source), uncollectedFiles(node.path)], [{ ...copied, new: 'new' }, undefined]);
+});
+
+test('the listings are dropped if nothing was written until the group started', async (t) => {
+  const node = await firstNode(t);
+  await runTimer(t, node.directory, 'mn2');
+  t.strictSame(listedSides(), []);
+});
+
+test("a rollback brings back what was written to the copy, except the set-up's own corrections", async (t) => {
+  const node = await firstNode(t);
+  node.job('printf early >early');
+  await node.attach('printf new >new; printf edited >file; printf vip >other');
+  ignoreInCopies([node.attachment], [join(node.path, 'other')]);
+  node.detach();
+  await mergeBack(node.directory, [node.path], node.io.warn);
+  t.strictSame([filesIn(node.path), node.warnings], [{ ...copied, early: 'early', new: 'new', file: 'edited' }, []]);
+});
+
+test('a copy that returns to the local disk gets the late writes of both sides, but no outdated content', async (t) => {
+  const node = await firstNode(t);
+  node.shell('printf current >"$source/file"; cp -a "$source" install.xcatha-incoming; printf a >"$source/a"');
+  node.job('printf b >b; printf er >>file');
+  await swapIntoPlace(node.path, node.source, node.io);
+  t.strictSame(filesIn(node.path), { ...copied, file: 'current', a: 'a', b: 'b' });
+  t.strictSame(filesIn(`${node.path}.xcatha-kept`), { file: 'older' });
+});
+
+test('the database is never merged, not even a part of it in a share', async (t) => {
+  t.capture(require('../../../../lib/database/outside-files'), 'filesOutside', async () => [{ path: '/srv/db/wal' }]);
+  const shares = ['/srv/db', '/srv/jobs', '/var/log/xcat'];
+  const attachments = ['/install', '/etc/xcat', ...shares].map((path) => ({ path, source: `/shared${path}` }));
+  const context = sampleContext(join(t.testdir(), 'journal.json'), { attachments, shares });
+  t.strictSame(await mergedPaths(context), ['/install', '/srv/jobs']);
 });

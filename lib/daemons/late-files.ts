@@ -1,0 +1,27 @@
+import { clusterSituation } from '../cluster/state/situation';
+import { replaceFile } from '../host/files/atomic-file';
+import { lockHolder } from '../host/lock';
+import { listedAttachments } from '../setup/steps/late-files';
+import { Journal, lockFile } from '../site/journal';
+import { coveredWriters, localChangesText } from '../steps/switch/covered';
+import { forgetListings, listingFiles, uncollectedFiles } from '../xcat/records/listings';
+
+/**
+ * Looks once at each path whose switch outlasted xcatha-setup, as soon as the group runs. Files that were written meanwhile are recorded
+ * for `check`. Without any, the listing is dropped: what a passive node gets later, as from a package, is its own.
+ */
+export async function reportLateFiles(say: (line: string) => void): Promise<void> {
+  const isSetupRunning = () => lockHolder(lockFile) !== undefined;
+  const journal = Journal.read();
+  if (!journal || journal.unfinished || isSetupRunning() || (await clusterSituation()).activeNode === undefined) return;
+  for (const attachment of listedAttachments(journal.options.directory)) {
+    const { path, source } = attachment;
+    if (uncollectedFiles(path) !== undefined || coveredWriters(attachment).length > 0) continue;
+    const files = await localChangesText(attachment);
+    if (isSetupRunning()) return;
+    forgetListings(files === undefined ? [source, path] : [source]);
+    if (files === undefined) continue;
+    await replaceFile(listingFiles(path).report, files);
+    say(`written during the set-up, and not in the shared data: ${files}; see xcatha-setup check`);
+  }
+}

@@ -1,0 +1,96 @@
+import { PassThrough } from 'node:stream';
+import { type CommandResult, type RunOptions, run, runOk } from '../programs/run';
+import { type Attachment, asidePath, attachmentState, isBound } from './attachment';
+import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
+import { pathBehindLinks } from './storage';
+import { mountsBelow } from './submounts';
+
+// Access to this node's own content of a path, also while the shared data covers it.
+
+/** A directory or single file. */
+export interface Tree {
+  readonly path: string;
+  /** A process in whose mount namespace the path leads there. */
+  readonly namespace?: number;
+  readonly mounts: readonly Submount[];
+}
+
+export interface Submount extends Mount {
+  /** The mount point relative to the tree, with a leading slash. */
+  readonly name: string;
+  /** A local disk that is mounted only here. Anything else, such as a filer or an image, may have other users. */
+  readonly isOwnDisk: boolean;
+}
+
+export function visibleTree(path: string, mounts = readMounts()): Tree {
+  const top = pathBehindLinks(mounts, path);
+  const describe = (mount: Mount): Submount => ({
+    ...mount,
+    name: mount.mountPoint.slice(top.length),
+    isOwnDisk: isOwnDisk(mount, mounts),
+  });
+  return { path, mounts: mountsBelow(mounts, top).map(describe) };
+}
+
+function isOwnDisk(mount: Mount, mounts: readonly Mount[]): boolean {
+  const isImage = /^\/dev\/(loop|sr)\d/.test(mount.source);
+  return (
+    isSingleNodeFileSystem(mount) && !isImage && mounts.every((one) => one === mount || one.device !== mount.device)
+  );
+}
+
+/** The local content as it would be without a bind mount over it. */
+function localTree(attachment: Attachment, mounts: readonly Mount[]): Tree {
+  const { path } = attachment;
+  if (attachmentState(attachment, mounts) !== 'attached') return visibleTree(path, mounts);
+  const cover = mountAt(mounts, path);
+  if (!cover) return visibleTree(asidePath(path), mounts);
+  const ofSharedData = [cover, ...mountsBelow(mounts, path)];
+  return visibleTree(
+    path,
+    mounts.filter((mount) => !ofSharedData.includes(mount)),
+  );
+}
+
+/** What is mounted inside the local content of a path. */
+export function localSubmounts(attachment: Attachment, mounts = readMounts()): readonly Submount[] {
+  return localTree(attachment, mounts).mounts;
+}
+
+const holdMs = 24 * 3600_000;
+
+/** Runs `work` with the local content of a path. No other process sees a change. @throws Failure as runOk; what `work` throws. */
+export async function withLocalTree<T>(attachment: Attachment, work: (tree: Tree) => Promise<T>): Promise<T> {
+  const tree = localTree(attachment, readMounts());
+  if (!isBound(readMounts(), attachment)) return work(tree);
+  // cat prints its process id, and keeps the namespace until its input ends, as it does when we are killed. A slave namespace follows the
+  // host's unmounts, so it does not keep the shared disk mounted in a failover.
+  const words = ['--mount', '--propagation=slave', 'cat', '/proc/self/stat', '-'];
+  const input = new PassThrough();
+  try {
+    const namespace = await new Promise<number>((resolve, reject) => {
+      const onOutput = (text: string) => resolve(Number.parseInt(text, 10));
+      runOk('unshare', words, { input, onOutput, timeoutMs: holdMs }).catch(reject);
+    });
+    await runOk('umount', [`--namespace=${namespace}`, '--lazy', '--internal-only', '--no-mtab', tree.path]);
+    return await work({ ...tree, namespace });
+  } finally {
+    input.end();
+  }
+}
+
+/** The path by which this process reaches a tree. rsync and df would resolve it to the covering mount: use `runIn` for programs. */
+export function reachablePath({ path, namespace }: Tree): string {
+  return namespace === undefined ? path : `/proc/${namespace}/root${path}`;
+}
+
+/** Runs a program for which `tree.path` leads to the tree. */
+export function runIn(
+  { namespace }: Tree,
+  program: string,
+  args: readonly string[],
+  options: RunOptions,
+): Promise<CommandResult> {
+  if (namespace === undefined) return run(program, args, options);
+  return run('nsenter', ['--mount', `--target=${namespace}`, program, ...args], options);
+}

@@ -1,0 +1,109 @@
+import { lstatSync, mkdirSync, rmdirSync, type Stats, unlinkSync } from 'node:fs';
+import { freeName } from '../../host/files/paths';
+import { type Tree, visibleTree } from '../../host/storage/local-tree';
+import { attempt } from '../../ocf/failure';
+import { isListed } from '../../xcat/records/listings';
+import { copyNames, flushStorage, parentsOf } from '../copy';
+import { type Changes, type Entry, entriesText, pathOf, withChanges } from './listing';
+
+// A program that opens a file only for a moment, such as a cron job, cannot be waited for. What it has changed on the side that a switch
+// has left is repeated on the side that is now in use. No content is ever deleted.
+
+export interface Merge {
+  /** The path as the administrator knows it. */
+  readonly path: string;
+  /** The side that is now in use. */
+  readonly target: string;
+  /** Receives the other version of a file that has changed on both sides. */
+  readonly keepIn: string;
+  /** The side that was left had old content, so the target's version of such a file stays. Otherwise the later change does. */
+  readonly isOutdated?: boolean;
+  readonly warn: (text: string) => void;
+}
+
+/** A merge into this node's own content of a path. */
+export function intoLocal(path: string, warn: Merge['warn']): Merge {
+  return { path, target: path, keepIn: freeName(`${path}.xcatha-kept`), warn };
+}
+
+/** Repeats in the target what has changed in `tree` since `side` was listed, if it was. @throws Failure as runOk; system errors. */
+export async function mergeLateChanges(side: string, tree: Tree, merge: Merge): Promise<void> {
+  if (!isListed(side)) return;
+  await withChanges(side, tree, async (changes, accept) => {
+    if (changes.before.length + changes.now.length === 0) return;
+    removeOldNames(changes, merge);
+    await copyChanged(changes, tree, merge);
+    await flushStorage(merge.target);
+    await accept();
+  });
+}
+
+/** Removes the old names of what was renamed. What was deleted is only reported. */
+function removeOldNames({ before, now }: Changes, { path, target, warn }: Merge): void {
+  const identity = ({ inode, size, mtimeMs }: Entry) => `${inode} ${size} ${mtimeMs}`;
+  const existing = new Set(now.map(identity));
+  const current = byName(now);
+  const gone = before.filter(({ name, isDirectory }) => current.get(name)?.isDirectory !== isDirectory);
+  const staying: Entry[] = [];
+  // The content of a directory comes first.
+  for (const entry of gone.sort((one, other) => other.name.length - one.name.length)) {
+    const there = findIn(target, entry);
+    if (typeof there === 'string') continue;
+    const isRenamed = existing.has(identity(entry));
+    const place = pathOf(target, entry.name);
+    if (entry.isDirectory) {
+      if (isRenamed) attempt(() => rmdirSync(place));
+    } else if (isRenamed && isCopyOf(entry, there)) unlinkSync(place);
+    else staying.push(entry);
+  }
+  if (staying.length > 0) warn(`deleted during the switch, but still there: ${entriesText(path, staying)}`);
+}
+
+async function copyChanged({ before, now }: Changes, tree: Tree, merge: Merge): Promise<void> {
+  const { path, target, keepIn, isOutdated, warn } = merge;
+  const former = byName(before);
+  const copied: Entry[] = [];
+  const replacing: Entry[] = [];
+  const rejected: Entry[] = [];
+  for (const entry of now) {
+    const there = findIn(target, entry);
+    if (there === 'blocked') rejected.push(entry);
+    else if (there === 'absent' || entry.isDirectory || isCopyOf(former.get(entry.name), there)) copied.push(entry);
+    else if (!isCopyOf(entry, there)) (!isOutdated && entry.ctimeMs > there.ctimeMs ? replacing : rejected).push(entry);
+    else if (entry.ctimeMs > there.ctimeMs) copied.push(entry);
+  }
+  const names = (entries: readonly Entry[]) => entries.map(({ name }) => name);
+  const conflicts = [...replacing, ...rejected];
+  if (conflicts.length > 0) {
+    mkdirSync(keepIn, { recursive: true, mode: 0o700 });
+    await copyNames(visibleTree(target), names(replacing), keepIn);
+    await copyNames(tree, names(rejected), keepIn);
+    warn(
+      `changed both before and after the switch: ${entriesText(path, conflicts)}; the other version is kept in ${keepIn}`,
+    );
+  }
+  await copyNames(tree, names([...copied, ...replacing]), target);
+}
+
+function byName(entries: readonly Entry[]): Map<string, Entry> {
+  return new Map(entries.map((entry) => [entry.name, entry]));
+}
+
+/** What the target has in the place of an entry. `blocked`: a directory for a file, or the reverse. No link is followed. */
+function findIn(target: string, { name, isDirectory }: Entry): Stats | 'absent' | 'blocked' {
+  const status = (place: string) => attempt(() => lstatSync(pathOf(target, place)), 'ENOENT');
+  if (
+    parentsOf(name)
+      .reverse()
+      .some((parent) => status(parent)?.isDirectory() === false)
+  )
+    return 'blocked';
+  const there = status(name);
+  if (!there) return 'absent';
+  return there.isDirectory() === isDirectory ? there : 'blocked';
+}
+
+/** Some file systems store only whole seconds. */
+function isCopyOf(entry: Entry | undefined, { size, mtimeMs }: Stats): boolean {
+  return entry?.size === size && Math.abs(entry.mtimeMs - mtimeMs) < (mtimeMs % 1000 === 0 ? 1000 : 1);
+}

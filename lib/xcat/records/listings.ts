@@ -1,0 +1,37 @@
+import { existsSync, rmdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { namesIn, readLocalFile } from '../../host/files/local-file';
+import { attempt } from '../../ocf/failure';
+import { listingsDirectory } from '../layout';
+
+// While a path is switched, this node's disk has a listing of the side that is left (lib/steps/switch). It is named after that side: the
+// local path, or its source in the shared directory.
+
+export function listingFiles(side: string): Record<'directory' | 'entries' | 'ignored' | 'report', string> {
+  const directory = join(listingsDirectory, encodeURIComponent(side));
+  return {
+    directory,
+    entries: join(directory, 'entries'),
+    ignored: join(directory, 'ignored'),
+    report: join(directory, 'report'),
+  };
+}
+
+export function isListed(side: string): boolean {
+  return existsSync(listingFiles(side).entries);
+}
+
+export function listedSides(): string[] {
+  return (attempt(() => namesIn(listingsDirectory)) ?? []).map(decodeURIComponent);
+}
+
+/** Names the files that were written to the local side of a path and are not in the shared data, once they have been found. */
+export function uncollectedFiles(path: string): string | undefined {
+  return attempt(() => readLocalFile(listingFiles(path).report));
+}
+
+/** Throws system errors. */
+export function forgetListings(sides: readonly string[] = listedSides()): void {
+  for (const side of sides) rmSync(listingFiles(side).directory, { recursive: true, force: true });
+  attempt(() => rmdirSync(listingsDirectory));
+}

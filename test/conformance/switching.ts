@@ -1,0 +1,98 @@
+import { spawn } from 'node:child_process';
+import { existsSync, mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { finishCopy } from '../../lib/steps/copy';
+import { isUpdatedInPlace, untouchedMountWarnings, updateInPlace } from '../../lib/steps/local-copy';
+import { localSpaceProblem } from '../../lib/steps/local-space';
+import { collectCovered, coveredWriters, listLocal } from '../../lib/steps/switch/covered';
+import { waitUntil } from '../lab/processes';
+import { filesIn, startWriter, switchedPath } from '../unit/steps/switch/support';
+import { sourceTree } from '../unit/support';
+
+// switching.test.ts runs this in a mount namespace of its own.
+setFileTimeout(300_000);
+
+const newNode = (t: Test) => switchedPath(t, mkdtempSync(join(process.argv[2] as string, 'node-')));
+const cover = 'mount --bind "$source" install';
+const ownFileSystem = 'mount -t tmpfs -o size=10M,nr_inodes=50 --make-shared own install';
+
+/** Shows the directory `filer` at install/filer, with the attributes of NFSv4. */
+async function mountFiler(t: Test, { top, path, shell }: ReturnType<typeof newNode>): Promise<void> {
+  shell('mkdir filer install/filer; printf old >filer/file; echo nfs4 >mode');
+  const words = [join(sourceTree, 'test/conformance/sickstorage.py'), 'filer', 'install/filer', 'mode'];
+  const server = spawn('python3', words, { cwd: top, stdio: 'inherit' });
+  t.teardown(() => server.kill());
+  await waitUntil(() => existsSync(join(path, 'filer/file')), 120_000, 'the filer is mounted');
+}
+
+for (const [layout, prepare] of [
+  ['a directory', ':'],
+  ['a separate file system', ownFileSystem],
+] as const) {
+  test(`${layout}: what a download and a job write under the mount arrives in the shared data`, async (t) => {
+    const node = newNode(t);
+    node.shell(prepare);
+    await listLocal(node.attachment);
+    const covered = [
+      await startWriter(t, node.top, 'exec 3>install/iso; printf 1 >&3', 'printf 2345 >&3'),
+      await startWriter(t, node.path, ':', 'printf job >job'),
+    ];
+    node.shell(cover);
+    await startWriter(t, node.path);
+    t.strictSame(
+      new Set(coveredWriters(node.attachment).map(({ pid }) => pid)),
+      new Set(covered.map(({ pid }) => pid)),
+    );
+    const progress = () => covered.map(({ finish }) => finish());
+    await collectCovered([node.attachment], node.directory, { ...node.io, progress });
+    t.strictSame([filesIn(node.source), node.warnings], [{ iso: '12345', job: 'job' }, []]);
+    t.equal(node.shell('test install -ef "$source" && echo attached'), 'attached\n');
+  });
+
+  test(`${layout}: a removal leaves a filer below it as it is, and says so`, async (t) => {
+    const node = newNode(t);
+    node.shell(prepare);
+    await mountFiler(t, node);
+    node.shell(`printf old >install/file; cp -r install/. "$source"; ${cover}`);
+    node.shell('printf newer | tee filer/file filer/added install/file');
+    t.ok(isUpdatedInPlace(node.attachment));
+    t.match(untouchedMountWarnings(node.attachment), [/install\/filer \(fuse\) is a mount, and is left as it is/]);
+    await listLocal(node.attachment);
+    node.shell('umount install; printf late >install/late');
+    await updateInPlace(node.attachment, 'set', node.io);
+    t.strictSame(filesIn(node.path), {
+      file: 'newer',
+      late: 'late',
+      'filer/file': 'newer',
+      'filer/added': 'newer',
+      'install.xcatha-before-set/file': 'old',
+    });
+  });
+}
+
+test('a late change to a single file arrives through its mount', async (t) => {
+  const node = newNode(t);
+  node.shell('rmdir install "$source"; printf old >install; cp -a install "$source"');
+  await listLocal(node.attachment);
+  node.shell(`printf newer >install; ${cover}`);
+  await collectCovered([node.attachment], node.directory, node.io);
+  t.strictSame([node.shell('cat install "$source"'), node.warnings], ['newernewer', []]);
+});
+
+test('the space for a removal counts the old files that a covered file system keeps', async (t) => {
+  const { shell, attachment } = newNode(t);
+  shell(`${ownFileSystem}; head -c 6M /dev/urandom >install/image; cp -a install/. "$source"; ${cover}`);
+  t.equal(await localSpaceProblem([attachment]), undefined, 'unchanged files need none');
+  shell('cd install; touch $(seq 60)');
+  t.match(await localSpaceProblem([attachment]), /has room for 48 files, xCAT's data needs 60 beside the old files/);
+  shell('rm install/*; head -c 5M /dev/urandom >install/image');
+  t.match(await localSpaceProblem([attachment]), /has 4.0 MiB free, xCAT's data needs 5.\d MiB beside the old files/);
+});
+
+test('the last pass copies an NFSv4 mount below the path', async (t) => {
+  const node = newNode(t);
+  await mountFiler(t, node);
+  await finishCopy({ from: node.path, to: node.source }, node.io);
+  t.strictSame(filesIn(node.source), { 'filer/file': 'old' });
+});
