@@ -3,6 +3,7 @@ import { pingId } from '../../cluster/configuration/model';
 import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
 import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
+import { canonicalIp } from '../../host/network/ip-address';
 import { type Cib, fencingState, findResource, valuesOf } from '../../pacemaker/cib';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
 import {
@@ -122,7 +123,8 @@ export const fencingChecks: readonly Check[] = [
     if (hasQuorumDevice(look.corosync ?? '')) return ok('a quorum device decides');
     // A delay only decides who fences first: with priority-fencing-delay, a management node that has lost its network fences the healthy
     // node.
-    if (cluster.clusterNodes.every((node) => isGuarded(fencing, node))) return headStartFinding(fencing);
+    if (cluster.clusterNodes.every((node) => isGuarded(fencing, node)))
+      return staleAddressFinding(fencing, look) ?? headStartFinding(fencing);
     const commands = arbiterCommands(fencing, cluster.clusterNodes, {
       ip: look.settings?.ip ?? 'ADDRESS',
       ...pingParameter(cluster.cib),
@@ -191,6 +193,23 @@ function needsItsBmc(fencing: Fencing, node: string): boolean {
 function isGuarded(fencing: Fencing, node: string): boolean {
   const levels = levelsFor(fencing, node);
   return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !canHarm(fencing, level));
+}
+
+/** An arbiter recognises the active node by a virtual address. Up to release 0.3.0, --change-address left it the former one. */
+function staleAddressFinding({ devices }: Fencing, { settings }: Facts): Finding | undefined {
+  if (!settings) return undefined;
+  const virtual = [settings, ...settings.extraVips].map(({ ip }) => canonicalIp(ip));
+  const stale = devices.filter(
+    ({ kind, params: { ip } }) => kind === 'arbiter' && ip && !virtual.includes(canonicalIp(ip)),
+  );
+  if (stale.length === 0) return undefined;
+  const commands = stale.map(
+    ({ id }) => `crm_resource --resource ${id} --set-parameter ip --parameter-value ${settings.ip}`,
+  );
+  return problem(
+    `${listText(stale.map(({ id, params }) => `${id} has ip=${params.ip}`))}, but the virtual address is ${settings.ip}`,
+    `when the two nodes lose each other, both fence at once: ${commands.join(' and ')}`,
+  );
 }
 
 function headStartFinding(fencing: Fencing): Finding {

@@ -78,6 +78,15 @@ export const fencingDefects: readonly Defect[] = [
   },
   {
     id: 'fencing-tie',
+    state: 'problem',
+    evidence: /^fence-xcatha has ip=10.88.0.99, but the virtual address is 10.88.0.100$/,
+    edits: inCib(
+      'type="fence_xcatha"/>',
+      'type="fence_xcatha"><instance_attributes id="a"><nvpair id="a-ip" name="ip" value="10.88.0.99"/></instance_attributes></primitive>',
+    ),
+  },
+  {
+    id: 'fencing-tie',
     state: 'warning',
     evidence: /^fencing is delayed by up to 30s/,
     edits: inCib('name="pcmk_reboot_action" value="off"', 'name="pcmk_delay_max" value="30s"'),
