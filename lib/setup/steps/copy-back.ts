@@ -93,6 +93,8 @@ export const copyBack: RemovalStep = {
     if (context.isElsewhere) return StepPlan.unneeded('it was copied back to the last active node');
     if (!manifest && savedProgress(set)) return StepPlan.done('all data has been copied');
     if (!manifest && context.journal.pastMemo('drbd')) return StepPlan.unneeded('the DRBD disk is not mounted here');
+    if (!manifest && context.peerMount)
+      return StepPlan.unneeded(`the cluster has mounted ${directory} on ${context.peerMount.node}`);
     if (!manifest) {
       const doubt =
         'if it is just not mounted, mount it and start again, or xCAT will use its tables from before the set-up';

@@ -1,6 +1,9 @@
 import { test } from 'tap';
+import { copyBack } from '../../../lib/setup/steps/copy-back';
 import { isReplaced, type RemovalState, removalProblem } from '../../../lib/site/rules/removal';
+import type { RemovalContext } from '../../../lib/steps/step';
 import { printed } from '../support';
+import { sampleContext } from './samples';
 
 const here: RemovalState = {
   node: 'mn1',
@@ -58,6 +61,18 @@ test('storage that the cluster has mounted on the peer is to be moved, never mou
   t.match(printed(removalProblem)(stopped), advice);
   t.match(printed(removalProblem)({ ...stopped, registered: false, copyingBack: true }), advice);
   t.equal(printed(removalProblem)({ ...stopped, registered: false }), undefined, 'the passive node needs no storage');
+});
+
+test('the passive node is told to mount missing storage only if the peer does not have it', async (t) => {
+  const passive: RemovalContext = {
+    ...sampleContext('/nonexistent/journal.json'),
+    ...{ manifest: undefined, replacedBy: undefined, claim: undefined, isElsewhere: false, takesData: false },
+    virtual: [{ ip: '10.0.0.100' }],
+    linked: [],
+  };
+  t.match((await copyBack.check(passive)).warnings, [/mount it and start again/]);
+  const finding = await copyBack.check({ ...passive, peerMount: { resource: 'fs-xcat', node: 'mn2' } });
+  t.same([finding.state, finding.warnings], ['unneeded', undefined]);
 });
 
 test('nobody was the management node yet', async (t) => {
