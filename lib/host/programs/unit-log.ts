@@ -35,15 +35,9 @@ export async function lastRunText(unit: string, deadline: Deadline): Promise<str
 /** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
 export async function recentLines(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
   const format = ['-o', 'json', '--output-fields=_PID,PRIORITY,MESSAGE', '--no-pager'];
-  const args = [...journalMatches(`${unit}.service`), '-n', '200', ...format];
+  const args = ['-u', `${unit}.service`, '-n', '200', ...format];
   const journal = await run('journalctl', args, { deadline, timeoutMs: 3000 });
   return journal.code === 0 ? parseJournal(journal.stdout, since) : [];
-}
-
-/** ISC dhcpd logs through syslog, and after an error it is often gone before journald has looked up its unit. */
-function journalMatches(unit: string): string[] {
-  if (!['isc-dhcp-server.service', 'dhcpd.service'].includes(unit)) return ['-u', unit];
-  return [`_SYSTEMD_UNIT=${unit}`, '+', `UNIT=${unit}`, '_PID=1', '+', 'SYSLOG_IDENTIFIER=dhcpd'];
 }
 
 /** Extracts the cause of a failure from journal lines: the daemon's own error if there is one, otherwise systemd's report of its exit. */

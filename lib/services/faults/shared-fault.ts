@@ -5,10 +5,12 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { RoleState } from '../../role-state/role-state';
 import { readTableFile, type SiteTable } from '../../xcat/client';
+import { interfacesHere } from '../dhcp/interface-names';
+import { unusableInterfaces } from '../dhcp/unusable-interfaces';
 import type { ServiceInstance } from '../selection';
 import { policyObstacle } from '../xcatd/policy';
 import { readAccepted } from './accepted-config';
-import { configurationError, readConfiguration, zoneError } from './configuration';
+import { type Configuration, configurationError, isIscDhcpd, readConfiguration, zoneError } from './configuration';
 import { failedNodes } from './failed-starts';
 
 // Tells a fault of the shared data, which no restart or failover can cure, from a fault of this host. Starts and monitors both ask here.
@@ -17,9 +19,6 @@ import { failedNodes } from './failed-starts';
 /** The ids of the problems that a configuration can cause. A hang or a port in use is the host's, whatever the files say. */
 const symptoms = ['service-down', 'unit-start', 'not-visible', 'dns-silent'];
 
-/** How a server shows that its configuration names the wrong interfaces, which the checkers do not notice. */
-const wrongInterfaces =
-  /No subnet declaration for .*(?=[\s\S]*Not configured to listen)|Not configured to listen.*|.*No such device.*|(?:no process listens|does not listen) on .*/;
 /** How a bad zone shows: in named's answer, or in the check with which Red Hat's unit refuses to start. */
 const badZone = /SERVFAIL|^\S+\/\S+\/IN: /m;
 /** A checker's complaint about a file, library or interface that the other host may have. */
@@ -61,16 +60,20 @@ async function configurationFault(
   // If a server has accepted these very files, it is this host that differs.
   if (error !== undefined)
     return isEdited || !(accepted || missingHere.test(error)) ? rejectedConfig(service, error) : undefined;
-  // A server that runs has survived what it logged.
-  const log = problem.id === 'dns-silent' ? '' : await lastRunText(service.units[0] ?? '', deadline);
-  const evidence = `${log}\n${problem.message}`;
-  const [refusal] = wrongInterfaces.exec(evidence) ?? [];
-  if (isEdited && refusal !== undefined) {
-    const setting = { dhcpd: '; check site.dhcpinterfaces', named: '; check listen-on' }[service.name as string];
-    return rejectedConfig(service, `${refusal.replace(/[.!]$/, '')}${setting ?? ''}`);
-  }
-  const zone = badZone.test(evidence) ? await zoneError(current, deadline) : undefined;
+  const deafness = isEdited ? wrongInterfaces(service, current, problem) : undefined;
+  if (deafness !== undefined) return rejectedConfig(service, deafness);
+  if (service.name !== 'named') return undefined;
+  const isZone = badZone.test(problem.message) || badZone.test(await lastRunText(service.units[0] ?? '', deadline));
+  const zone = isZone ? await zoneError(current, deadline) : undefined;
   return zone === undefined ? undefined : rejectedZone(zone);
+}
+
+/** Returns the sign that a configuration names the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */
+function wrongInterfaces(service: ServiceInstance, { files }: Configuration, { message }: Failure): string | undefined {
+  const sign = isIscDhcpd(service)
+    ? unusableInterfaces(files, interfacesHere())
+    : /(no process listens|does not listen) on .*/.exec(message)?.[0];
+  return sign && `${sign}; check ${service.name === 'dhcpd' ? 'site.dhcpinterfaces' : 'its configuration'}`;
 }
 
 function rejectedConfig({ name }: ServiceInstance, cause: string): Failure {

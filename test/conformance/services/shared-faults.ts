@@ -96,7 +96,7 @@ async function unloadedErrors(t: Test, agents: AgentNode): Promise<void> {
 
 async function keaTypo(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', few));
-  await shell(agents, 'chdef -t site dhcpbackend=kea; systemctl stop isc-dhcp-server; makedhcp -n');
+  await shell(agents, 'chdef -t site dhcpbackend=kea dhcpinterfaces=eth0; systemctl stop isc-dhcp-server; makedhcp -n');
   for (const depth of [0, 10]) succeeds(t, await agents.monitor(agent, few, depth));
   await shell(agents, "sed -i '0,/,$/s/,$//' /etc/kea/kea-dhcp4.conf; systemctl restart kea-dhcp4-server; true");
   await degraded(t, agents, 0, 'config-rejected', /kea-dhcp4\.conf:\d+/);

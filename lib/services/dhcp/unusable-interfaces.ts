@@ -1,0 +1,26 @@
+import { parseShellVariables } from '../../host/files/shell-variables';
+import { splitAlias } from '../../host/network/interfaces';
+import { prefixLength, sameNetwork } from '../../host/network/ip-address';
+import type { Interfaces } from './interface-names';
+
+const settingsFiles = ['/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'];
+const listVariables = ['INTERFACESv4', 'INTERFACES', 'DHCPDARGS', 'DHCPD_INTERFACE'];
+
+/**
+ * Returns why ISC dhcpd has no interface to listen on with these files, if so. Its checker does not look at interfaces, and the server
+ * says it only to syslog, which may bypass the journal.
+ */
+export function unusableInterfaces(files: Readonly<Record<string, string>>, node: Interfaces): string | undefined {
+  const settings = parseShellVariables(settingsFiles.map((path) => files[path] ?? '').join('\n'));
+  const list = listVariables.map((name) => settings.get(name)).find(Boolean) ?? '';
+  const listed = (list.match(/(?<!\S)[a-z]\S*/g) ?? []).map((name) => splitAlias(name).nic);
+  const statements = Object.values(files).join('\n').replace(/#.*/g, '');
+  const subnets = [...statements.matchAll(/\bsubnet\s+([\d.]+)\s+netmask\s+([\d.]+)/gi)];
+  const isUsable = node.addresses
+    .filter(({ nic }) => listed.length === 0 || listed.includes(nic))
+    .some(({ ip }) => subnets.some(([, subnet = '', mask = '']) => sameNetwork(ip, subnet, prefixLength(mask) ?? 0)));
+  if (isUsable) return undefined;
+  const isMissing = listed.length > 0 && !listed.some((name) => node.names.includes(name));
+  const names = listed.join(' or ') || 'any interface';
+  return isMissing ? `there is no interface ${names}` : `no subnet is declared for ${names}`;
+}
