@@ -1,7 +1,19 @@
 import { xmlAttribute } from '../../ocf/xml';
-import { type Cib, findResource, nvpairsOf, primitives, unconditionalSets, type XmlElement } from '../../pacemaker/cib';
-import { type Device, isArbiterId } from '../../pacemaker/fencing/devices';
+import {
+  type Cib,
+  childrenOf,
+  clusterNodes,
+  descendants,
+  findConstraint,
+  findResource,
+  nvpairsOf,
+  primitives,
+  unconditionalSets,
+  type XmlElement,
+} from '../../pacemaker/cib';
+import { type Device, everyNode, fenceId, isArbiterId } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
+import { banInfix, deviceMeta } from '../configuration/model';
 
 // Changes to existing fencing levels and devices. These cannot be loaded from a template, which would replace the whole object.
 
@@ -57,6 +69,28 @@ export function editDevices(wanted: readonly Device[], cib: Cib, edits: Edits): 
       );
     }
   }
+}
+
+/** Adds to `edits` the failure-timeout that earlier releases did not give their devices, unless the administrator has set one. */
+export function editFailureTimeouts(cib: Cib, edits: Edits): void {
+  const name = 'failure-timeout';
+  const hasOne = (element: XmlElement): boolean =>
+    descendants(element, 'nvpair').some(({ attributes }) => attributes.name === name);
+  if (childrenOf(cib.configuration, 'rsc_defaults').some(hasOne)) return;
+  for (const device of primitives(cib).filter((one) => isOwnDevice(one, cib))) {
+    if (hasOne(device) || edits.outdated.includes(device)) continue;
+    const { id } = device.attributes;
+    edits.changes.push(`set ${id} ${name}=${deviceMeta[name]}, so that it is started again after a failure`);
+    edits.merges.push(pairXml(device, 'meta_attributes', `${id}-meta_attributes-${name}`, name, deviceMeta[name]));
+  }
+}
+
+/** A site may call its own device fence-NODE too, so that of the set-up is recognised by its ban. */
+function isOwnDevice({ attributes: { id = '', class: kind } }: XmlElement, cib: Cib): boolean {
+  const hasBan = clusterNodes(cib).some(
+    (node) => id === fenceId(node) && findConstraint(cib, `${id}${banInfix}${node}`),
+  );
+  return kind === 'stonith' && (hasBan || isArbiterId(id) || id === fenceId(everyNode));
 }
 
 /** The arbiter and its copies. */

@@ -36,7 +36,7 @@ import {
   sortedByName,
 } from '../configuration/model';
 import { services } from '../configuration/resources';
-import { arbiterResources, type Edits, editDevices, editLevels } from './fencing-changes';
+import { arbiterResources, type Edits, editDevices, editFailureTimeouts, editLevels } from './fencing-changes';
 import { adaptPing } from './ping-attribute';
 
 /** The differences collected while the model is compared with the CIB. */
@@ -76,6 +76,7 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   mergeConstraint(model.preference, preferenceText, cib, notes);
   const fences = model.fences.filter((fence) => isNewFence(fence, cib, notes));
   const arbiter = model.arbiter && mergeArbiter(model.arbiter, cib, notes);
+  editFailureTimeouts(cib, notes);
   if (!arbiter && model.fences.length > 0) {
     notes.kept.push(
       `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
@@ -315,7 +316,10 @@ function mergeArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: No
     }
   }
   return {
-    devices: devices.map((device) => reconcileResource(device, findResource(cib, device.id), notes)),
+    devices: devices.map((device) => ({
+      ...device,
+      ...reconcileResource(device, findResource(cib, device.id), notes),
+    })),
     levels: added,
     guarded,
   };

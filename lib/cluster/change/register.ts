@@ -12,6 +12,7 @@ import { remedyText } from '../remedy';
 import { optInCluster, registeredParameters } from '../state/group';
 import { hasOldRoles, resolveStorage } from '../state/storage';
 import { applyPatch, backUpCib, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './draft';
+import { type Edits, editFailureTimeouts } from './fencing-changes';
 import { examineFencing } from './fencing-requirements';
 import { requireValues } from './read-back';
 import { type Reconciled, reconcile } from './reconcile';
@@ -176,6 +177,11 @@ async function load(carried: Reconciled, shell: Shell, draft: Draft, templates: 
     cib: ['cibadmin', '--modify', '--allow-create', '--xml-file', file] as const,
   }[format];
   await runToolOk(program, args, draft.access, { timeoutMs: 120_000 });
+  if (templates === undefined) return;
+  // A site's template may write its own meta attributes for fencing devices, or none.
+  const missing: Edits = { changes: [], outdated: [], merges: [] };
+  editFailureTimeouts(await queryCib(draft.access), missing);
+  for (const xml of missing.merges) await merge(draft, xml);
 }
 
 async function installedShell(access: ClusterAccess): Promise<Shell> {

@@ -52,7 +52,7 @@ export function upgradeTemplate(
   unneeded: readonly string[] = [],
 ): string {
   if (!uses(text, 'members')) return text;
-  const lines = text.split('\n');
+  const lines = withDeviceMeta(text, current).split('\n');
   for (const [tag, ...places] of additions[format]) {
     const list = tag.replace(/^\S+ |\}\}$/g, '');
     if (uses(text, list) || unneeded.includes(list)) continue;
@@ -66,6 +66,15 @@ export function upgradeTemplate(
     });
   }
   return lines.join('\n');
+}
+
+/** Inserts the meta attributes of a fencing device before its operations. */
+function withDeviceMeta(text: string, current: () => string): string {
+  const deviceBlock = (template: string): string => blocksOf(template, '{{#each fences}}')[0]?.join('\n') ?? '';
+  const block = deviceBlock(text);
+  if (block === '' || /\bmeta/.test(block)) return text;
+  const meta = blocksOf(deviceBlock(current()), '{{#if meta}}').flat().join('\n');
+  return text.replace(block, () => block.replace(/^ *(<operations>|\{\{#each operations\}\})$/m, `${meta}\n$&`));
 }
 
 function uses(template: string, list: string): boolean {

@@ -317,6 +317,12 @@ export function settingSet(id: string, values: Readonly<Record<string, string>>)
   return { id, settings: Object.entries(values).map(([name, value]) => ({ id: `${id}-${name}`, name, value })) };
 }
 
+/**
+ * Pacemaker starts a failed fencing device again when the failure has expired. Each failing start holds up other transitions until it times
+ * out, so they should not be frequent.
+ */
+export const deviceMeta = { 'failure-timeout': '5min' };
+
 export type FenceDevice = ReturnType<typeof buildFence>;
 
 /**
@@ -330,7 +336,7 @@ function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencin
   return {
     device,
     secrets: device.params.settings.filter(({ name }) => secrets.includes(name)),
-    meta: settingSet(`${id}-meta_attributes`, providesUnfencing ? { provides: 'unfencing' } : {}),
+    meta: settingSet(`${id}-meta_attributes`, { ...deviceMeta, ...(providesUnfencing && { provides: 'unfencing' }) }),
     node,
     keptOff: node === everyNode || providesUnfencing ? '' : `${id}-not-on-${node}`,
   };
@@ -339,7 +345,7 @@ function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencin
 /** A fencing device that fences no node. It runs before the other devices, and decides whether this node may fence the target. */
 export interface Arbiter {
   /** The arbiter, then its copies for further levels. */
-  readonly devices: readonly Resource[];
+  readonly devices: readonly (Resource & { readonly meta: SettingSet })[];
   /** The whole topology. After the model has been reconciled with the CIB, only the new levels. */
   readonly levels: readonly Level[];
   /** The devices behind it, with the settings that they need there. */
@@ -357,8 +363,10 @@ function buildArbiter(
   const params = { ip, ...(nic && { nic }), ...(ping && { ping: ping.join(' ') }), ...arbiter.params };
   // The copies also get what an administrator has set on the arbiter.
   const { pcmk_host_list: _, ...own } = deviceOf(existing, arbiterId)?.params ?? {};
-  const build = ({ id, agent }: Device): Resource =>
-    buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]);
+  const build = ({ id, agent }: Device): Arbiter['devices'][number] => ({
+    ...buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]),
+    meta: settingSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : deviceMeta),
+  });
   return {
     devices: fencing.devices.filter(({ id }) => isArbiterId(id)).map(build),
     levels: fencing.levels,

@@ -49,7 +49,8 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   if (databaseOrders(model).length === 0) unneeded.push('databaseOrders');
   const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
   // pcs adds provides=unfencing itself.
-  if (format !== 'pcs' && model.fences.some(({ meta }) => meta.settings.length > 0) && !filled.includes('provides')) {
+  const unfences = model.fences.some(({ meta }) => meta.settings.some(({ name }) => name === 'provides'));
+  if (format !== 'pcs' && unfences && !filled.includes('provides')) {
     const advice = 'copy the fences block from the template shipped with xcatha';
     throw new Failure(
       'bad-template',
@@ -173,7 +174,12 @@ export function scopeOf(model: ClusterModel, format: Format): Scope {
     locations: (model.locations ?? []).map(({ id, rsc, node }) => ({ id, resource: rsc, node })),
     preferences: preference ? [{ ...preference, resource: preference.rsc }] : [],
     fences: [
-      ...(arbiter?.devices ?? []).map((device) => ({ ...resourceScope(device), metaSet: '', meta: [], keptOff: '' })),
+      ...(arbiter?.devices ?? []).map((device) => ({
+        ...resourceScope(device),
+        metaSet: device.meta.id,
+        meta: device.meta.settings,
+        keptOff: '',
+      })),
       ...model.fences.map(({ device, meta, keptOff, node, secrets }) => ({
         ...resourceScope(device),
         // pcs takes values as arguments, which every user can see. It gets a placeholder, which `secrets` replaces.

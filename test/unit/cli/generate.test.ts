@@ -140,7 +140,7 @@ test('a secret is in no argument of the pcs script, and one that was typed gets 
 
 test('storage fencing provides unfencing, and alone it gets a warning', async (t) => {
   t.match(run(...site, '--fence', 'all=fence_scsi:devices=/dev/sdb'), {
-    stdout: /meta provides=unfencing/,
+    stdout: /meta failure-timeout=5min provides=unfencing/,
     stderr: /a fenced node keeps the virtual address/,
   });
 });

@@ -47,5 +47,9 @@ test('where such a template cannot be completed, the error says what it lacks', 
     message: /group\.pcs lacks \{\{#each network\}\}/,
   });
   const scsi = buildModel(usual, { fences: [{ node: 'all', agent: 'fence_scsi', params: {} }] });
-  t.throws(() => render(scsi, 'crm', old), { id: 'bad-template', message: /provides=unfencing/ });
+  const withOwnMeta = readFileSync(join(old, 'group.crm'), 'utf8').replace('stonith:{{type}}', '$& meta priority=1');
+  t.throws(() => render(scsi, 'crm', t.testdir({ 'group.crm': withOwnMeta })), {
+    id: 'bad-template',
+    message: /provides=unfencing/,
+  });
 });

@@ -1,7 +1,7 @@
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
 import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
-import { buildModel } from '../../../../lib/cluster/configuration/model';
+import { buildModel, deviceMeta } from '../../../../lib/cluster/configuration/model';
 import { type Cib, parseCib } from '../../../../lib/pacemaker/cib';
 import { type Level, readFencing } from '../../../../lib/pacemaker/fencing/topology';
 import { usual } from '../sources';
@@ -31,7 +31,7 @@ export const arbiterParams = {
   pcmk_off_retries: '1',
   pcmk_host_list: 'mn1,mn2',
 };
-export const arbiter = device('fence-xcatha', 'fence_xcatha', arbiterParams);
+export const arbiter = device('fence-xcatha', 'fence_xcatha', arbiterParams, deviceMeta);
 export const ownDevices = [ipmi('fence-mn1', 'mn1'), ipmi('fence-mn2', 'mn2')];
 
 /** A level with the id that the set-up gives it. */

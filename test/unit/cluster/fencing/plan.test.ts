@@ -45,7 +45,10 @@ test('the arbiter is asked only about nodes that have a level', async (t) => {
     model.arbiter?.devices[0]?.params.settings.find(({ name }) => name === 'pcmk_host_list')?.value;
   t.equal(hosts(registration(await cluster(ownDevices), [request('mn1')])), 'mn1');
   const { pcmk_host_list: _, ...unlimited } = arbiterParams;
-  const older = await cluster([device('fence-xcatha', 'fence_xcatha', unlimited), ...ownDevices], ownLevels);
+  const older = await cluster(
+    [device('fence-xcatha', 'fence_xcatha', unlimited, { 'failure-timeout': '5min' }), ...ownDevices],
+    ownLevels,
+  );
   t.same(registration(older).changes, ['set fence-xcatha pcmk_host_list=mn1,mn2']);
   const third = registration(await registered(), [request('mn3')]);
   t.equal(third.changes.at(-1), 'change fence-xcatha pcmk_host_list from mn1,mn2 to mn1,mn2,mn3');

@@ -217,7 +217,11 @@ test('a storage device provides unfencing, may run on its own node, and comes af
   const storage = { ...request('mn1', 'fence_custom'), traits: { cutsStorage: true, needsUnfencing: true } };
   const model = buildModel(usual, { fences: [storage, request('all')] });
   for (const format of formats) {
-    t.match(render(model, format, templates), /meta provides=unfencing|name="provides" value="unfencing"/, format);
+    t.match(
+      render(model, format, templates),
+      /meta failure-timeout=5min provides=unfencing|name="provides" value="unfencing"/,
+      format,
+    );
     t.notMatch(render(model, format, templates), 'fence-mn1-not-on-mn1');
   }
   t.same(ofMn1(lines(model.arbiter?.levels ?? [])), ['1: fence-xcatha,fence-all', '2: fence-xcatha-2,fence-mn1']);
@@ -238,7 +242,7 @@ test('storage fencing alone is refused; on a pair that has it already, it is rep
     /^fence-all lacks the meta attribute provides=unfencing/,
   );
   t.equal(refusal(earlier), undefined);
-  t.same(settings(earlier), ['set fence-all meta provides=unfencing']);
+  t.same(settings(earlier), ['set fence-all meta provides=unfencing', 'set fence-all failure-timeout=5min']);
 });
 
 test('each level has its own arbiter, since Pacemaker runs a device only once in a fencing', async (t) => {
