@@ -5,6 +5,7 @@ import { Deadline, waitUntil } from '../lib/ocf/deadline';
 import type { FenceAgent, FenceAgentDefinition } from '../lib/ocf/fence-agent';
 import type { Log } from '../lib/ocf/log';
 import { type ParameterTable, type ParameterValues, wordsOf } from '../lib/ocf/parameters';
+import type { Cib } from '../lib/pacemaker/cib';
 import { isChildOfFencer, isInPartition } from '../lib/pacemaker/installation';
 
 const parameters = {
@@ -48,6 +49,9 @@ export const definition: FenceAgentDefinition<typeof parameters> = {
 reach the network may not fence: it would power off a healthy node. If two nodes have only lost contact with each other, the active node
 fences first, unless a stop has just failed there. An active node that has crashed is fenced immediately.
 
+If the first level has an IPMI device whose BMC answers nothing for 3 s, and the next level has a power device or an SBD disk, it refuses
+once, so that Pacemaker goes on to that level. Further attempts wait for the BMC.
+
 It always refuses when the target has no fencing level, when one of its levels has no device after fence_xcatha, and when the CIB cannot
 be read: Pacemaker would otherwise take its success for a completed fencing. Running xcatha-setup again repairs the levels.
 
@@ -72,24 +76,40 @@ export interface ClusterView {
   readonly isServedElsewhere: () => Promise<boolean>;
 }
 
+let cluster: Promise<[cib: Cib, self: string]> | undefined;
+
+/** Asks only once in each run of the agent. */
+async function readCluster(): Promise<[cib: Cib, self: string]> {
+  const { queryCib, thisNode } = await import('../lib/pacemaker/access.js');
+  cluster ??= Promise.all([queryCib(), thisNode()]);
+  return cluster;
+}
+
 /**
  * Returns why it is unsafe to succeed, if it is. Pacemaker counts this agent's success as a completed fencing unless another device follows
  * it in the level.
  */
 async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
-  const { queryCib, thisNode } = await import('../lib/pacemaker/access.js');
   const { whyRefuse } = await import('../lib/pacemaker/fencing/consent.js');
-  const [cib, self] = await Promise.all([queryCib(), thisNode()]);
+  const [cib, self] = await readCluster();
   return whyRefuse(cib, { target, self, action, startedAt: isChildOfFencer() ? performance.timeOrigin : undefined });
 }
 
 async function objection(target: string, values: Values, log: Log): Promise<string | undefined> {
   const patience = { network: 25_000, rejoin: 5000, tie: values.tie_delay };
-  // The default total is 50 s, within the 60 s that Pacemaker allows a device.
+  // The default total is 50 s, and 4 s for the BMC, within the 60 s that Pacemaker allows a device.
   const deadline = Deadline.in(2 * patience.tie + patience.network + patience.rejoin);
   const reason = await reasonAgainst(await viewOf(target, values, deadline), patience, deadline, log);
-  if (reason === undefined) log.info(`${target} may be fenced`);
-  return reason && `${target} is not fenced from here: ${reason}`;
+  if (reason !== undefined) return `${target} is not fenced from here: ${reason}`;
+  const skipped = isChildOfFencer() ? await whySkipLevel(target) : undefined;
+  if (skipped === undefined) log.info(`${target} may be fenced`);
+  return skipped;
+}
+
+async function whySkipLevel(target: string): Promise<string | undefined> {
+  const { whySkipBmc } = await import('../lib/pacemaker/fencing/bmc.js');
+  const [cib, self] = await readCluster();
+  return whySkipBmc(cib, target, self);
 }
 
 /**

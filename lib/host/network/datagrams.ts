@@ -45,6 +45,15 @@ export async function flowControlSource(server: Endpoint, limitMs: number): Prom
   return source;
 }
 
+/** Whether a BMC answers "Get Channel Authentication Capabilities", which begins every IPMI session and needs no password. */
+export function askBmc(server: Endpoint, limitMs: number): Promise<boolean> {
+  const rmcp = [0x06, 0x00, 0xff, 0x07];
+  const noSession = new Array<number>(9).fill(0);
+  // For this channel and an administrator, with both checksums.
+  const message = [0x20, 0x18, 0xc8, 0x81, 0x00, 0x38, 0x8e, 0x04, 0xb5];
+  return exchange(server, Buffer.from([...rmcp, ...noSession, message.length, ...message]), () => true, limitMs);
+}
+
 /** Whether a DHCP server on another host answers a DHCPINFORM (RFC 2131), which asks for no lease. Throws if the client port is taken. */
 export function askDhcpServer(server: Endpoint, limitMs: number): Promise<boolean> {
   const own = ownAddressDetails().find(({ family, address, cidr }) => {
