@@ -2,7 +2,9 @@ import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { lastFenced, stateIfKnown } from '../pacemaker/fencing/node-state';
+import { fenceIfForgotten } from '../pacemaker/fencing/forgotten-node';
+import { lastFenced } from '../pacemaker/fencing/history';
+import { isFencingAllowed, stateIfKnown } from '../pacemaker/fencing/node-state';
 import { requestFencing, withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { recordsDirectory } from '../xcat/layout';
@@ -58,7 +60,8 @@ async function lastKnownAlive(directory: string, { node }: OwnerRecord, deadline
 
 /**
  * Waits for proof, and returns it. Otherwise the start requests fencing and fails: Pacemaker schedules nothing while an action is
- * pending. It cannot be asked to fence a node that has left cleanly, so for that one the start waits as long as it can.
+ * pending. It schedules no fencing of a node that it takes for offline, so the start asks the fencer, unless that node has left cleanly.
+ * Either way it then waits as long as it can.
  * @throws Failure `owned`, `storage-*`.
  */
 export async function awaitOwnerStopped(
@@ -71,7 +74,11 @@ export async function awaitOwnerStopped(
   const refusal = (text: string) => new Failure('owned', `${node} may still write to the shared data${text}`);
   const whileHanging = deadline.within(hangingPatienceMs);
   const whileSilent = deadline.within(Math.min(silentPatienceMs, deadline.remaining() / 3));
+  const whileFencing = deadline.within(deadline.remaining() - 2 * reportingMs);
+  const announce = () =>
+    log.warning(`fencing ${node}: it has neither released ${directory} nor left the cluster cleanly`);
   let wasAway = false;
+  let hasAskedFencer = false;
   do {
     const proof = await proofOwnerStopped(directory, owner, deadline);
     if (proof !== undefined) {
@@ -84,6 +91,8 @@ export async function awaitOwnerStopped(
     if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal('; it has just joined or left the cluster');
     if (!peer?.isMember) {
       wasAway = true;
+      if (whileHanging.passed() && state && isFencingAllowed(state, node))
+        hasAskedFencer ||= await fenceIfForgotten(node, whileFencing, announce);
     } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsHanging(node, deadline)))) {
       if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
       log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);
@@ -91,6 +100,7 @@ export async function awaitOwnerStopped(
     }
     await deadline.sleep(pauseMs);
   } while (deadline.remaining() > reportingMs);
+  if (hasAskedFencer) throw refusal(`, and fencing it has not succeeded: see stonith_admin --history ${node}`);
   throw refusal(`: repair its storage, or fence it with stonith_admin --reboot ${node}`);
 }
 

@@ -1,6 +1,10 @@
-import type { FencingEvent } from '../crm-mon';
+import { run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
+import { parseXml } from '../cib';
+import { type FencingEvent, fencingEvents } from '../crm-mon';
 import { epochSecondsOf, localTimeOf } from '../time';
 
+const timeoutMs = 5000;
 /** Longer than any uptime, and earlier than any date. */
 const earliestDate = 1e9;
 
@@ -30,4 +34,33 @@ export function distinctEvents(events: readonly FencingEvent[]): FencingEvent[] 
     if (!distinct.has(keyOf(event)) || event.client !== 'pacemaker-controld') distinct.set(keyOf(event), event);
   }
   return [...distinct.values()];
+}
+
+/**
+ * When a node was last fenced, or confirmed to be off by an administrator, in seconds since 1970; undefined where none is on record.
+ * Never throws.
+ */
+export async function lastFenced(node: string, deadline: Deadline): Promise<number | undefined> {
+  const words = ['--history', node, '--verbose', '--output-as=xml'];
+  const { code, stdout } = await run('stonith_admin', words, { deadline, timeoutMs, env: { TZ: 'UTC' } });
+  if (code !== 0) return undefined;
+  const events = (await parseXml(stdout, 'stonith_admin').then(fencingEvents, () => [])).filter(
+    ({ target, status, action }) => target === node && status === 'success' && action !== 'on',
+  );
+  const logged = events.some(isUndated) ? await loggedTimes(node, deadline) : [];
+  const times = [...events.map(({ at }) => epochSecondsOf(at)), ...logged].filter((time) => time >= earliestDate);
+  return times.length === 0 ? undefined : Math.max(...times);
+}
+
+/**
+ * When this node's fencer logged that a node was fenced. An undated event cannot be converted instead: the nodes exchange their histories, so
+ * its uptime may be that of another boot, and an old fencing could pass for a new one.
+ */
+async function loggedTimes(node: string, deadline: Deadline): Promise<number[]> {
+  const args = ['--boot', '--lines=1000', '--output=short-unix', '--identifier=pacemaker-fenced', '_UID=0'];
+  const { stdout } = await run('journalctl', args, { deadline, timeoutMs });
+  const results = stdout.matchAll(
+    /^(\d+)\.\d+ \S+ \S+ +notice: Operation '(?:off|reboot)' targeting (\S+) by [^:\n]+: OK\b/gm,
+  );
+  return [...results].flatMap(([, time, target]) => (target === node ? [Number(time)] : []));
 }

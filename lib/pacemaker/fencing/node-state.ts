@@ -1,9 +1,6 @@
-import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { thisNode } from '../access';
-import { parseXml } from '../cib';
-import { type ClusterState, clusterState, fencingEvents } from '../crm-mon';
-import { epochSecondsOf } from '../time';
+import { type ClusterState, clusterState } from '../crm-mon';
 
 // What Pacemaker knows about the fencing of a node. Nothing here throws: a cluster that does not answer proves nothing.
 
@@ -38,14 +35,10 @@ export function stateGuarantees({ fencingEnabled, nodes }: ClusterState, node: s
   );
 }
 
-/** When a node was last fenced, or confirmed to be off by an administrator, in seconds since 1970; undefined where none is on record. */
-export async function lastFenced(node: string, deadline: Deadline): Promise<number | undefined> {
-  const words = ['--history', node, '--verbose', '--output-as=xml'];
-  const { code, stdout } = await run('stonith_admin', words, { deadline, timeoutMs: 5000, env: { TZ: 'UTC' } });
-  if (code !== 0) return undefined;
-  const times = (await parseXml(stdout, 'stonith_admin').then(fencingEvents, () => []))
-    .filter(({ target, status, action }) => target === node && status === 'success' && action !== 'on')
-    .map(({ at }) => epochSecondsOf(at))
-    .filter((time) => !Number.isNaN(time));
-  return times.length === 0 ? undefined : Math.max(...times);
+/** Whether the cluster has fencing and quorum, and neither it nor the node is in maintenance. The fencer checks none of this. */
+export function isFencingAllowed(
+  { fencingEnabled, mayAct, maintenanceMode, nodes }: ClusterState,
+  node: string,
+): boolean {
+  return fencingEnabled && mayAct && !maintenanceMode && nodes.some((one) => one.name === node && !one.maintenance);
 }

@@ -25,28 +25,52 @@ interface Peer {
   readonly maintenance?: boolean;
   /** Whether it is online at each call of crm_mon; the last value stays. */
   readonly online?: readonly boolean[];
+  /** Its node state lacks `expected`, which is "down" otherwise. */
+  readonly isForgotten?: boolean;
+  readonly nodeMaintenance?: boolean;
+  readonly hasQuorum?: boolean;
+  readonly stonithAction?: string;
+  readonly fencingFails?: boolean;
+  /** What the fencer has logged. With it, the history has uptimes for dates, as in Pacemaker 2.1.2. */
+  readonly logged?: readonly (readonly [secondsAgo: number, message: string])[];
 }
 
 async function takeOver(t: Test, peer: Peer) {
   const { owner = held, attributes = {}, storedReport, history = [], failing = [], hasFencing = true } = peer;
-  const events = history.map(({ secondsAgo, action = 'reboot', status = 'success' }) => {
-    const completed = new Date(Date.now() - 1000 * secondsAgo).toISOString().replace('T', ' ');
+  const eventOf = ({ secondsAgo = 0, action = 'reboot', status = 'success' }) => {
+    const completed = new Date((peer.logged ? 1_000_000 : Date.now()) - 1000 * secondsAgo)
+      .toISOString()
+      .replace('T', ' ');
     return `<fence_event action="${action}" target="mn2" status="${status}" completed="${completed}"/>`;
-  });
+  };
+  const events = history.map(eventOf);
+  const fencerCalls: string[] = [];
   // The clock of the file server is years behind.
   const stamps = `${1e9}\n${1e9 - claimAgeSeconds}\n`;
   const online = [...(peer.online ?? [true])];
   const programs: Record<string, Program> = {
-    cibadmin: () => undefined,
+    cibadmin: () =>
+      `<cib><configuration><crm_config><cluster_property_set id="options">
+        <nvpair name="stonith-action" value="${peer.stonithAction ?? 'reboot'}"/>
+      </cluster_property_set></crm_config><nodes/><resources/><constraints/></configuration>
+      <status><node_state uname="mn1" expected="member"/><node_state uname="mn2" ${peer.isForgotten ? '' : 'expected="down"'}/></status></cib>`,
+    journalctl: () =>
+      peer.logged
+        ?.map(([ago, text]) => `${(Date.now() / 1000 - ago).toFixed(6)} mn1 pacemaker-fenced[7]:  notice: ${text}\n`)
+        .join(''),
     crm_mon: () =>
-      `<pacemaker-result><summary><cluster_options stonith-enabled="${hasFencing}" maintenance-mode="${peer.maintenance}"/></summary>
-      <nodes><node name="mn2" id="2" online="${online.length > 1 ? online.shift() : online[0]}" unclean="false"/></nodes></pacemaker-result>`,
+      `<pacemaker-result><summary><current_dc with_quorum="${peer.hasQuorum ?? true}"/>
+      <cluster_options stonith-enabled="${hasFencing}" maintenance-mode="${peer.maintenance}"/></summary>
+      <nodes><node name="mn2" id="2" online="${online.length > 1 ? online.shift() : online[0]}" unclean="false" maintenance="${peer.nodeMaintenance}"/></nodes></pacemaker-result>`,
     attrd_updater: ([, name = '']) =>
       name in attributes ? `name="${name}" value="${attributes[name]}"` : { code: 105 },
-    stonith_admin: ([verb]) =>
-      verb === '--history'
-        ? `<pacemaker-result><list name="fencing history">${events.join('')}</list></pacemaker-result>`
-        : undefined,
+    stonith_admin: ([verb, node]) => {
+      if (verb === '--history')
+        return `<pacemaker-result><list name="fencing history">${events.join('')}</list></pacemaker-result>`;
+      fencerCalls.push(`${verb} ${node}`);
+      events.push(eventOf({ status: peer.fencingFails ? 'failed' : 'success' }));
+      return undefined;
+    },
     touch: () => undefined,
     stat: (args) => {
       const path = args.at(-1) ?? '';
@@ -62,11 +86,12 @@ async function takeOver(t: Test, peer: Peer) {
   };
   const mn1 = machine(t, { files, programs });
   mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
-  const outcome = await mn1.run(agent, 'start', { ...parameters, owner_timeout: '5s' });
+  const outcome = await mn1.run(agent, 'start', { ...parameters, owner_timeout: '5s', CRM_meta_timeout: '40000' });
   const changes = mn1.changes();
-  t.notMatch(changes.join('\n'), /stonith_admin (?!--history)/, 'the agent itself fences no node');
+  if (!peer.isForgotten) t.strictSame(fencerCalls, [], 'the agent itself fences no node');
   return {
     ...outcome,
+    fencerCalls: fencerCalls.join(),
     requested: changes.some((change) =>
       /^cibadmin --modify .*<node_state id="2">.* name="terminate" value="true"/.test(change),
     ),
@@ -77,7 +102,14 @@ async function takeOver(t: Test, peer: Peer) {
 
 const isWithdrawal = (change: string) => /^cibadmin --delete.*xcatha-terminate/.test(change);
 
+const loggedReboot = "Operation 'reboot' targeting mn2 by mn1 for pacemaker-controld.9@mn1: OK";
+
 const proofs: Readonly<Record<string, Peer>> = {
+  'Pacemaker 2.1.2 has fenced': { history: [{ secondsAgo: 2 }], logged: [[2, loggedReboot]] },
+  'was confirmed to be off on Pacemaker 2.1.2': {
+    history: [{ secondsAgo: 2 }],
+    logged: [[2, "Operation 'off' targeting mn2 by a human for stonith_admin.9@mn1: OK"]],
+  },
   'was fenced after its claim': { history: [{ secondsAgo: 2 }] },
   'was fenced, with the record of an earlier release': {
     history: [{ secondsAgo: 2 }],
@@ -96,6 +128,16 @@ for (const [what, peer] of Object.entries(proofs)) {
 }
 
 const doubts: Readonly<Record<string, Peer>> = {
+  'Pacemaker 2.1.2 has fenced only before its claim, at an uptime that looks recent': {
+    history: [{ secondsAgo: 2 }],
+    logged: [
+      [claimAgeSeconds + 60, loggedReboot],
+      [2, loggedReboot.replace('OK', 'Timer expired')],
+      [2, loggedReboot.replace('reboot', 'on')],
+      [2, loggedReboot.replace('mn2', 'mn22')],
+      [2, "Operation 'off' [8] (call 2 from pacemaker-controld.9) targeting mn2 using fence-xcatha returned 0 (OK)"],
+    ],
+  },
   'has stopped Pacemaker, which erases its attributes': {},
   'says that its storage hangs': { attributes: { 'xcatha-pending-writes': '1' } },
   'has restarted Pacemaker and flushed nothing': { attributes: { 'xcatha-flushed-shared': 'b1/0' } },
@@ -133,6 +175,36 @@ const withoutRequest: Readonly<Record<string, readonly [Peer, RegExp]>> = {
 for (const [what, [peer, reason]] of Object.entries(withoutRequest)) {
   test(`the data is not taken, and no fencing is requested, when ${what}`, async (t) => {
     t.match(await takeOver(t, peer), { code: 1, reason, requested: false, owner: 'mn2' });
+  });
+}
+
+const forgotten = { online: [false], isForgotten: true };
+
+test('an absent owner that is not known to have shut down is fenced, and the same start takes the data', async (t) => {
+  t.match(await takeOver(t, forgotten), { code: 0, fencerCalls: /^--reboot mn2$/, requested: false, owner: 'mn1' });
+});
+
+test('an absent owner is left off if stonith-action says so', async (t) => {
+  t.match(await takeOver(t, { ...forgotten, stonithAction: 'off' }), { code: 0, fencerCalls: /^--fence mn2$/ });
+});
+
+test('the data is not taken if the fencing of an absent owner fails', async (t) => {
+  const outcome = await takeOver(t, { ...forgotten, fencingFails: true });
+  t.match(outcome, { code: 1, reason: /fencing it has not succeeded/, fencerCalls: /^--reboot mn2$/, owner: 'mn2' });
+});
+
+const withoutFencer: Readonly<Record<string, Peer>> = {
+  'the cluster is in maintenance mode': { maintenance: true },
+  'the node is in maintenance': { nodeMaintenance: true },
+  'the cluster has no quorum': { hasQuorum: false },
+  'the CIB cannot be read': { failing: ['cibadmin'] },
+  'crm_mon fails': { failing: ['crm_mon'] },
+  'it joins meanwhile': { online: [false, false, true] },
+};
+
+for (const [what, peer] of Object.entries(withoutFencer)) {
+  test(`an absent owner is not fenced, and keeps the data, when ${what}`, async (t) => {
+    t.has(await takeOver(t, { ...forgotten, ...peer }), { code: 1, fencerCalls: '', owner: 'mn2' });
   });
 }
 
