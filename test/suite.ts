@@ -37,6 +37,7 @@ export const extended: readonly string[] = [
   'sweep/setup',
   'conformance/vip-addresses',
   'conformance/services-faults',
+  'cluster/ipmi',
   'cluster/size',
   'cluster/places',
   'cluster/extra-vips',

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { bmcAddress } from '../lab/bmc';
 import { network, nodeAddress } from '../lab/network';
 import { projectRoot } from '../lab/paths';
 
@@ -14,14 +15,14 @@ export function guideBlocks(page: string, heading: string): string[][] {
   return blocks.map((block) => block.match(/(?<=^ {4}).+/gm) ?? []);
 }
 
-/** The blocks of a step of the quick start, with the lab's addresses, domain and fence agent in place of the examples. */
+/** The blocks of a step of the quick start, with the lab's addresses and domain in place of the examples. */
 export function quickStart(heading: string): string[][] {
   const inLab = (line: string) =>
     line
       .replace(/\b10\.0\.0\.([12])\b/g, (_address, host) => nodeAddress(Number(host) - 1))
+      .replace(/\b10\.0\.1\.([12])\b/g, (_address, host) => bmcAddress(Number(host) - 1))
       .replaceAll('10.0.0.100', network.vip)
       .replaceAll('10.0.0.254', network.outside)
-      .replaceAll('cluster.example', network.domain)
-      .replace(/=fence_ipmilan:\S+/g, '=fence_lab:pcmk_reboot_action=off');
+      .replaceAll('cluster.example', network.domain);
   return guideBlocks('quick-start.md', heading).map((block) => block.map(inLab));
 }

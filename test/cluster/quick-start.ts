@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import tap, { type Test, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { ComputeNodes } from '../compute-node';
-import { type LabNode, outsideNames, type ProfileName } from '../lab';
+import { Bmcs, bmcPassword, type LabNode, outsideNames, type ProfileName } from '../lab';
 import { waitFor } from '../lab/processes';
 import { makePackage } from '../packaging/made';
 import { isBackHome } from './drill';
@@ -44,6 +44,17 @@ export async function follow(node: LabNode, commands: readonly string[] = []): P
   return output;
 }
 
+/** Gives the hosts BMCs, and follows that step of the page. */
+export async function prepareFencing(t: Test, { lab }: Site): Promise<Bmcs> {
+  const bmcs = await Bmcs.start(lab);
+  const [createFile, askBmcs] = quickStart('Prepare fencing');
+  const mn1 = lab.node('mn1');
+  await follow(mn1, createFile);
+  await mn1.run(['tee', '/root/ipmi.password'], { input: `${bmcPassword}\n` });
+  t.equal(await follow(mn1, askBmcs), 'Status: ON\nStatus: ON\n');
+  return bmcs;
+}
+
 export function tellQuickStart(distribution: Distribution): void {
   const { profile, secondNetwork } = distribution;
   const [onFirst = [], onSecond] = quickStart('Set up the pair');
@@ -72,7 +83,7 @@ export function tellQuickStart(distribution: Distribution): void {
 
   async function reboot(by: LabNode, commands: readonly string[] | undefined): Promise<void> {
     await follow(by, commands);
-    await site.other(by).boot();
+    await site.other(by).waitBooted();
     await site.lab.cluster.waitQuorate();
   }
 
@@ -115,7 +126,7 @@ export function tellQuickStart(distribution: Distribution): void {
   });
 
   test('the set-up adopts the site', async (t) => {
-    await follow(mn1, quickStart('Prepare fencing')[0]);
+    await prepareFencing(t, site);
     const setUpFirst = () => follow(mn1, onFirst);
     await (distribution.aroundSetup?.(t, site, setUpFirst) ?? setUpFirst());
     await follow(mn2, onSecond);

@@ -1,7 +1,7 @@
 import { setTimeout as setFileTimeout, type Test } from 'tap';
+import { addPackages } from '../lab/extra-packages';
 import { waitFor } from '../lab/processes';
 import { type AgentNode, ends, type Outcome, type Parameters, succeeds } from './agent-node';
-import { addPackages } from './extra-packages';
 import { ip, ip6, placesOf, vip, vip6, vipTests, withOtherHost } from './vip-node';
 
 // Another host has the address (RA #913).

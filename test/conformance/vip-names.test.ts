@@ -1,7 +1,7 @@
 import { setTimeout as setFileTimeout, type Test } from 'tap';
+import { addPackages } from '../lab/extra-packages';
 import { waitUntil } from '../lab/processes';
 import { type AgentNode, ends, succeeds } from './agent-node';
-import { addPackages } from './extra-packages';
 import { ip, nameFiles, placesOf, vip, vipTests } from './vip-node';
 
 // The files and programs by which a node resolves names, as sites have them.

@@ -19,6 +19,7 @@
  *   node, exec          what a test does with a node
  *   corosync, cluster   what makes nodes a cluster, and crm_mon as data
  *   fencing, files/fence_lab, power-switch    the fencing device: cluster → agent → a process outside the nodes
+ *   bmc, files/bmc.py   IPMI in front of that power switch, for the real fence_ipmilan
  *   insight             what the kernel says of a node, without a program that runs in it
  *   warden              that process: one per lab, it also takes the lab down when the process it belongs to was killed
  *   xcat                the configuration of a fresh xCAT
@@ -45,6 +46,7 @@
  * - debian12 and debian13 have ISC dhcpd and Kea, side by side, neither started.
  * - Directories: LAB_STATE (/var/lib/xcatha-lab), LAB_CACHE (/var/cache/xcatha-lab).
  */
+export { Bmcs, bmcAddress, bmcPassword } from './bmc';
 export type { Cluster, ClusterStatus } from './cluster';
 export type { ExecOptions, ExecResult } from './exec';
 export { guestDisks } from './guest/hardware';

@@ -20,7 +20,7 @@ export function nodeMachine(lab: InstanceRecord, node: string): Machine {
   const { name: instance, nodes } = lab;
   const binds = [
     `--bind=${sharedDirectory(instance)}:/shared`,
-    `--bind=${socketDirectory(instance)}:${socketDirectoryInNode}`,
+    powerSwitchBind(instance),
     // The distribution's own Node is too old for the script build of xcatha.
     `--bind-ro=${process.execPath}:/usr/bin/node`,
     ...(existsSync('/dev/fuse') ? ['--bind=/dev/fuse'] : []),
@@ -34,7 +34,12 @@ export function nodeMachine(lab: InstanceRecord, node: string): Machine {
 /** The client outside the cluster: a machine on the same switch that only waits for commands. */
 export function outsideMachine(lab: InstanceRecord): Machine {
   const extraCables = secondCable(lab, 'second-outside');
-  return { ...machineBasics(lab.name, 'outside'), extraCables, binds: [], runs: ['--as-pid2', 'sleep', 'infinity'] };
+  const binds = [powerSwitchBind(lab.name)];
+  return { ...machineBasics(lab.name, 'outside'), extraCables, binds, runs: ['--as-pid2', 'sleep', 'infinity'] };
+}
+
+function powerSwitchBind(instance: string): string {
+  return `--bind=${socketDirectory(instance)}:${socketDirectoryInNode}`;
 }
 
 function secondCable(lab: InstanceRecord, port: string): Machine['extraCables'] {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { fetchedPackage } from '../conformance/extra-packages';
+import { fetchedPackage } from '../lab/extra-packages';
 import { run } from '../lab/host';
 import { projectRoot } from '../lab/paths';
 import { sampleMetrics } from '../unit/cli/metrics-samples';

@@ -86,8 +86,10 @@ test("the manual's commands have only options that exist", async (t) => {
   }
 });
 
-test('the lab gets the commands of the quick start with its own addresses and fence agent', async (t) => {
-  const fences = '--fence mn1=fence_lab:pcmk_reboot_action=off --fence mn2=fence_lab:pcmk_reboot_action=off';
+test('the lab gets the commands of the quick start with its own addresses', async (t) => {
+  const fences = [1, 2]
+    .map((n) => `--fence mn${n}=fence_ipmilan:lanplus=1,ip=10.88.0.20${n},username=root,password=@/root/ipmi.password`)
+    .join(' ');
   t.same(quickStart('Set up the pair'), [
     [
       'mkdir -p /shared/xcat',

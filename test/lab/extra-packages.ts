@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LabNode } from '../lab';
-import { run } from '../lab/host';
-import { cacheDirectory } from '../lab/paths';
+import { run } from './host';
+import type { LabNode } from './node';
+import { cacheDirectory } from './paths';
 
 /**
  * Lays the files of Debian packages that the image does not have into a node, so that a test has the real programs. Their

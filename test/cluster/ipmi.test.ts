@@ -1,0 +1,133 @@
+import tap, { setTimeout as setFileTimeout, test } from 'tap';
+import { waitIdle } from '../bench/idle';
+import { type Bmcs, bmcPassword, type LabNode } from '../lab';
+import { waitFor } from '../lab/processes';
+import { check } from './findings';
+import { quickStart } from './guide';
+import { follow, prepareFencing } from './quick-start';
+import { freshSite, limit, type } from './restore';
+import type { Site } from './site';
+
+// A pair as the quick start sets it up, with the real fence_ipmilan. fence_lab stands in for a PDU.
+setFileTimeout(1_800_000);
+
+let site: Site;
+let bmcs: Bmcs;
+let active: LabNode;
+let passive: LabNode;
+
+test('with BMCs alone, check notes that a power loss is not covered', async (t) => {
+  site = await freshSite(tap, 'ipmi', { fencedBy: 'setup' });
+  [active, passive] = [site.lab.node('mn1'), site.lab.node('mn2')];
+  bmcs = await prepareFencing(t, site);
+  const [onFirst, onSecond] = quickStart('Set up the pair');
+  await follow(active, onFirst);
+  await follow(passive, onSecond);
+  t.match(await devicesFinding(), { state: 'ok', evidence: 'only a BMC fences mn1 and mn2' });
+});
+
+test("the set-up adds a PDU and a missing failure-timeout, and keeps an administrator's", async (t) => {
+  await type(active, 'crm_resource -r fence-mn1 --meta -d failure-timeout');
+  await type(active, 'crm_resource -r fence-mn2 --meta -p failure-timeout -v 30s');
+  await type(active, 'xcatha-setup --fence all=fence_lab');
+  t.equal(await type(active, 'crm_resource -r fence-mn1 --meta -g failure-timeout'), '5min\n');
+  t.equal(await type(active, 'crm_resource -r fence-mn2 --meta -g failure-timeout'), '30s\n');
+  t.has(await devicesFinding(), { state: 'ok', advice: '' });
+});
+
+test('a host that loses power with its BMC is fenced by the PDU, without a wait for the BMC', async (t) => {
+  const log = await takeover(async () => {
+    await bmcs.setReachable(active, false);
+    await active.powerCut();
+    await waitFor(fencerLog, (text) => text.includes('using fence-all returned 0'), 'the PDU has acted');
+    await bmcs.setReachable(active, true);
+  });
+  t.match(log, 'fence-mn1 is skipped');
+  t.notMatch(log, 'using fence-mn1');
+});
+
+test('an owner whose state Pacemaker has lost is fenced through the arbiter, also with the dates of 2.1.2', async (t) => {
+  const undated = `#!/bin/bash\nset -o pipefail\n/usr/sbin/stonith_admin.real "$@" | sed 's/completed="..../completed="1970/'\n`;
+  await type(passive, 'mv /usr/sbin/stonith_admin /usr/sbin/stonith_admin.real');
+  await passive.writeFile('/usr/sbin/stonith_admin', undated, 0o755);
+  const log = await takeover(() => Promise.all([active.powerCut(), type(passive, 'kill -9 $(pidof pacemaker-based)')]));
+  await type(active, 'mv /usr/sbin/stonith_admin.real /usr/sbin/stonith_admin');
+  t.match(log, /using fence-xcatha returned 0.*targeting mn2 by mn1 for \S+: OK/s);
+});
+
+test('a device that has failed is reported, and starts again by itself', async (t) => {
+  await breakDevice('another-secret');
+  await bmcs.setPassword(passive, bmcPassword);
+  await site.lab.cluster.waitActive('fence-mn2', limit);
+  t.notMatch(await status(active), 'may fail');
+});
+
+test('a changed password is entered with the command that status names', async (t) => {
+  const [, command] = /enter the new one with (.*)/.exec(await breakDevice('second-secret')) ?? [];
+  await active.writeFile('/root/editor', `#!/bin/sh\nsed -i s/${bmcPassword}/second-secret/ "$1"\n`, 0o700);
+  await type(active, `EDITOR=/root/editor ${command}`);
+  await t.resolves(site.lab.cluster.waitActive('fence-mn2', limit));
+});
+
+test('a BMC that is slow to power off is waited for, and the reboot is listed once', async (t) => {
+  await type(passive, "stonith_admin --cleanup --history '*' --broadcast");
+  await bmcs.setDelay(active, 12);
+  const log = await takeover(() => follow(passive, quickStart('Test fencing')[1]));
+  t.match(log, /'off' .* using fence-mn1 returned 0/);
+  t.notMatch(log, 'using fence-all');
+  t.equal((await status(active)).match(/reboot of mn1: success/g)?.length, 1);
+});
+
+test('if the PDU fails too, nothing starts until an administrator confirms the power loss', async (t) => {
+  site.lab.setFencing('refuse');
+  await bmcs.setReachable(active, false);
+  await active.powerCut();
+  const waiting = await statusWith(passive, 'reboot of mn2: failed');
+  t.match(waiting, 'stonith_admin --confirm mn2');
+  t.notMatch(waiting, /ready to fail over|run this command on/);
+  t.match(await type(passive, 'xcatha-failover --activate --dry-run'), 'mn2 has failed and is not yet fenced');
+  t.strictSame(site.holders(), []);
+  await type(passive, 'stonith_admin --confirm mn2');
+  await site.waitActive(passive.name);
+  t.match((await site.lastMove(passive)).why, /^mn2 was confirmed to be off .*: the cluster had lost it$/);
+});
+
+/** Waits until the nodes have swapped roles after a fault, and returns what the survivor's fencer has logged since its boot. */
+async function takeover(fault: () => Promise<unknown>): Promise<string> {
+  await waitIdle(site);
+  await fault();
+  await site.waitActive(passive.name);
+  const log = await fencerLog();
+  [active, passive] = [passive, active];
+  await passive.waitBooted();
+  await site.lab.cluster.waitActive(`fence-${active.name}`, limit);
+  await waitIdle(site);
+  return log;
+}
+
+/** Changes the password in the passive node's BMC, and restarts its device. Returns the status that reports the failure. */
+async function breakDevice(password: string): Promise<string> {
+  await bmcs.setPassword(passive, password);
+  await type(active, `crm_resource --fail -r fence-${passive.name} -N ${active.name}`);
+  return statusWith(active, `fencing of ${passive.name} may fail (start`);
+}
+
+function fencerLog(): Promise<string> {
+  return passive.run(['journalctl', '--boot', '--identifier=pacemaker-fenced']);
+}
+
+async function status(node: LabNode): Promise<string> {
+  return (await node.exec(['xcatha-setup', 'status'])).stdout;
+}
+
+function statusWith(node: LabNode, words: string): Promise<string> {
+  return waitFor(
+    () => status(node),
+    (text) => text.includes(words),
+    `status says "${words}"`,
+  );
+}
+
+async function devicesFinding() {
+  return (await check(active)).find(({ id }) => id === 'fencing-devices');
+}

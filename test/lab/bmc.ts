@@ -1,0 +1,77 @@
+import { readFileSync } from 'node:fs';
+import { outsideNode } from './construction';
+import { addPackages } from './extra-packages';
+import { socketDirectoryInNode } from './fencing';
+import { readRecord } from './instance';
+import type { Lab } from './lab';
+import { network } from './network';
+import type { LabNode } from './node';
+import { labFile } from './paths';
+import { waitUntil } from './processes';
+
+/** The password of the user root, until a test changes it. */
+export const bmcPassword = 'first-bmc-secret';
+
+/** The address of the BMC of the node with this index (from 0). */
+export function bmcAddress(index: number): string {
+  return `10.88.0.${201 + index}`;
+}
+
+/** A BMC for each node of a lab with Debian 12's binaries. They run on the client outside, and end with it. */
+export class Bmcs {
+  private constructor(
+    private readonly lab: Lab,
+    private readonly outside: LabNode,
+  ) {}
+
+  /** Starts the BMCs, and installs the stock fence agents on the nodes. */
+  static async start(lab: Lab): Promise<Bmcs> {
+    const bmcs = new Bmcs(lab, outsideNode(readRecord(lab.name)));
+    // These come with pcs, which not every profile has.
+    const isBare = (await bmcs.outside.exec(['python3', '-c', 'import cryptography, pycurl'])).code !== 0;
+    const libraries = isBare
+      ? ['python3-cryptography', 'python3-cffi-backend', 'python3-pycurl', 'libcurl3-gnutls']
+      : [];
+    await addPackages(bmcs.outside, 'bookworm', ['python3-pyghmi', ...libraries]);
+    for (const node of lab.nodes) {
+      await addPackages(node, 'bookworm', ['fence-agents', 'python3-pexpect', 'python3-ptyprocess', ...libraries]);
+      await bmcs.startOne(node);
+    }
+    return bmcs;
+  }
+
+  private async startOne(node: LabNode): Promise<void> {
+    const address = this.addressOf(node);
+    await this.setPassword(node, bmcPassword);
+    await this.setDelay(node, 0);
+    await this.setReachable(node, true);
+    const program = readFileSync(labFile('bmc.py'), 'utf8');
+    const words = [node.name, address, `${socketDirectoryInNode}/socket`, directoryOf(node)];
+    await this.outside.run(['python3', '-c', program, ...words]);
+    const listens = async () => (await this.outside.run(['ss', '-Hlun', 'sport = :623'])).includes(address);
+    await waitUntil(listens, 120_000, `the BMC of ${node.name} listens`);
+  }
+
+  addressOf(node: LabNode): string {
+    return bmcAddress(this.lab.nodes.indexOf(node));
+  }
+
+  /** An unreachable BMC answers nothing, like one without power. */
+  async setReachable(node: LabNode, isReachable: boolean): Promise<void> {
+    const address = `${this.addressOf(node)}/${network.prefix}`;
+    await this.outside.run(['ip', 'address', isReachable ? 'add' : 'delete', address, 'dev', 'eth0']);
+  }
+
+  setPassword(node: LabNode, password: string): Promise<void> {
+    return this.outside.writeFile(`${directoryOf(node)}/password`, password);
+  }
+
+  /** How long a power command takes to have its effect. The BMC answers meanwhile. */
+  setDelay(node: LabNode, seconds: number): Promise<void> {
+    return this.outside.writeFile(`${directoryOf(node)}/delay`, String(seconds));
+  }
+}
+
+function directoryOf({ name }: LabNode): string {
+  return `/run/bmc/${name}`;
+}
