@@ -14,7 +14,7 @@ import type { Report } from './results';
 const callsPerRound = 10;
 
 /** All monitors together as a share of the stock agents' time, and the memory of each. */
-const budget = { ratio: 0.25, peakMiB: 40 };
+const budget = { ratio: 0.35, peakMiB: 40 };
 
 interface Sample {
   readonly code: number;

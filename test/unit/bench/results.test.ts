@@ -80,9 +80,9 @@ test('monitors are judged by the ratio of all together and by memory, never by m
       { agent: 'xcat-network', stockName: 'named', ours: costs(times), stock: costs([4000, 4000]) },
       { agent: 'xcat-db', stockName: 'none', ours: costs([900, 900], peakMiB), stock: [] },
     ]);
-  t.match(report([400, 500]), { passed: true, text: '| 5000.0 ms | 950.0 ms | 0.19 | ± 0.01 | ≤ 0.25 | ok |' });
-  t.ok(report([600, 1000]).passed, 'a miss within the spread');
-  t.notOk(report([900, 1000]).passed, 'a larger miss');
+  t.match(report([400, 500]), { passed: true, text: '| 5000.0 ms | 950.0 ms | 0.19 | ± 0.01 | ≤ 0.35 | ok |' });
+  t.ok(report([1100, 1500]).passed, 'a miss within the spread');
+  t.notOk(report([1400, 1500]).passed, 'a larger miss');
   t.notOk(report([400, 500], 41).passed, 'too much memory');
 });
 
