@@ -2,7 +2,7 @@ import { mkdirSync } from 'node:fs';
 import type { Answered } from '../check/readiness/answer';
 import { uptimeSeconds } from '../host/clock';
 import { bootId } from '../host/run-state';
-import { Deadline } from '../ocf/deadline';
+import { Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, messageOf } from '../ocf/failure';
 import { recallState } from '../readiness/cache';
 import { refreshReport, stateDirectory } from '../readiness/comparison/refresh';
@@ -17,6 +17,8 @@ const periodSeconds = { ready: 220, notReady: 100 };
 const limitMs = 170_000;
 /** The part of that time which the test must leave to the comparison. */
 const comparisonMs = 30_000;
+/** For this long after a takeover, the active node waits for the first request instead of leaving it to its next run. */
+const firstRequestSeconds = 30;
 
 /** One run of xcatha-compare.timer. Usually nothing is due, and the test's code is not loaded. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
@@ -40,7 +42,7 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
   const forTest = deadline.reserving(comparisonMs);
   const attached = attachedSet();
   try {
-    if (attached) await answerIfAsked(attached.since ?? 0, forTest);
+    if (attached) await answerPassiveNodes(attached.since ?? 0, forTest);
     else await testIfDue(say, forTest);
   } finally {
     await refreshReport(undefined, deadline);
@@ -60,13 +62,27 @@ export function isTestDue(last: Verdict | undefined, demands: readonly string[],
   return uptime - last.uptime >= periodSeconds[isSettled ? 'ready' : 'notReady'];
 }
 
+async function answerPassiveNodes(activeSince: number, deadline: Deadline): Promise<void> {
+  const isDone = async () => {
+    if (!attachedSet()) return true;
+    await answerIfAsked(activeSince, deadline);
+    return Object.keys(answeredSince(activeSince)?.nodes ?? {}).length > 0;
+  };
+  const secondsLeft = Math.max(0, activeSince + firstRequestSeconds - uptimeSeconds());
+  await waitUntil(isDone, deadline.within(secondsLeft * 1000), 3000);
+}
+
+function answeredSince(activeSince: number): Answered | undefined {
+  const saved = recallState<Answered>('answered');
+  return saved?.activeSince === activeSince ? saved : undefined;
+}
+
 /**
  * Answers new requests of the passive nodes. `activeSince` identifies this node's current period as the active node, so that state from an
  * earlier one is ignored.
  */
 async function answerIfAsked(activeSince: number, deadline: Deadline): Promise<void> {
-  const saved = recallState<Answered>('answered');
-  const last = saved?.activeSince === activeSince ? saved : undefined;
+  const last = answeredSince(activeSince);
   const requests = await readRequests(deadline);
   const fresh = new Map([...requests].filter(([node, { id }]) => last?.nodes[node]?.id !== id));
   const silent = Object.entries(last?.nodes ?? {})

@@ -73,7 +73,7 @@ function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing 
   if (!verdict && since !== undefined && !testing.includes(node))
     return { ...untested, remarks: ['its release of xcatha has no readiness test: run xcatha-setup check there'] };
   if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
-    return { ...untested, remarks: ['its first test is due within a few minutes'] };
+    return { ...untested, remarks: ['its first test has not finished yet'] };
   if (!verdict) return { ...untested, reasons: [notReportingFinding(node)] };
   return { node, state: 'stale', ageSeconds, reasons: [notReportingFinding(node), ...verdict.reasons], remarks: [] };
 }

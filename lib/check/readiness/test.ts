@@ -22,6 +22,7 @@ import { reasonsNotReady } from './judge';
 
 /** How long to wait for an answer: one period of the active node's timer, plus time for its work. */
 const answerMs = 70_000;
+const moveMs = 15_000;
 
 /**
  * Tests this passive node and publishes the verdict. Does nothing unless the group runs on another node, or while xcatha-setup runs here,
@@ -33,6 +34,7 @@ export async function testReadiness(
   say: (line: string) => void,
   deadline: Deadline,
 ): Promise<void> {
+  if (!last) await awaitActiveNode(deadline);
   const uptime = uptimeSeconds();
   const site = checkQuestions(deadline);
   const cluster = valueIfKnown(await site.cluster());
@@ -74,6 +76,16 @@ export async function testReadiness(
 
 function summary(reasons: readonly Finding[]): string {
   return reasons.length === 0 ? 'yes' : `no: ${[...new Set(reasons.map(({ id }) => id))].join()}`;
+}
+
+/** Waits for a move that is under way, so that the node that the group has left is tested as soon as it ends. */
+async function awaitActiveNode(deadline: Deadline): Promise<void> {
+  const hasSettled = () =>
+    clusterSituation({ deadline }).then(
+      ({ activeNode }) => activeNode !== undefined,
+      () => true,
+    );
+  await waitUntil(hasSettled, deadline.within(moveMs), 3000);
 }
 
 /** Whether the node runs a release that has the readiness test. */

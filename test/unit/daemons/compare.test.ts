@@ -32,3 +32,31 @@ test("a run whose parts use all their time ends before its unit's timeout", asyn
   t.ok(clock.now() < 1000 * Number(/^TimeoutStartSec=(\d+)$/m.exec(unit)?.[1]));
   t.ok(forComparison > 0, 'the comparison still has time');
 });
+
+test('a node that has just become active waits for the first request of the passive node', async (t) => {
+  fakeClock(t);
+  const looksAfter = async (activeSeconds: number) => {
+    let looks = 0;
+    const { runCompareTimer } = t.mockRequire(`${lib}/daemons/compare`, {
+      [`${lib}/ocf/deadline`]: require(`${lib}/ocf/deadline`),
+      'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
+      [`${lib}/host/clock`]: { uptimeSeconds: () => 1000 + activeSeconds },
+      [`${lib}/xcat/records/local-set`]: { isSetUp: () => true },
+      [`${lib}/xcat/attached`]: { attachedSet: () => ({ since: 1000 }) },
+      [`${lib}/readiness/cache`]: {
+        recallState: () => ({ activeSince: 1000, nodes: looks < 3 ? {} : { mn2: { id: 'a', uptime: 1000 } } }),
+      },
+      [`${lib}/readiness/messages`]: {
+        readRequests: async () => {
+          looks++;
+          return new Map();
+        },
+      },
+      [`${lib}/readiness/comparison/refresh`]: { refreshReport: async () => {} },
+    });
+    await runCompareTimer(() => {});
+    return looks;
+  };
+  t.equal(await looksAfter(8), 3);
+  t.equal(await looksAfter(600), 1, 'later runs do not wait');
+});

@@ -231,7 +231,7 @@ test('a node that has rebooted and is not probed yet is not taken for an earlier
     cib: (text) => text.replace(/(<node_state [^>]*uname="mn1"[^>]*>).*?(<\/node_state>)/s, '$1$2'),
   });
   const [one] = readinessOf(cluster, lossForecast(cluster), { verdicts: new Map(), testing: [] }, Date.now() / 1000);
-  t.match(one, { state: 'untested', remarks: [/first test is due/] });
+  t.match(one, { state: 'untested', remarks: [/first test has not finished/] });
 });
 
 test('a node that the cluster would not choose is not ready, whatever its test says', async (t) => {
