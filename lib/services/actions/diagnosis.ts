@@ -1,12 +1,12 @@
 import { uptimeSeconds } from '../../host/clock';
 import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { endRestartLoop } from '../../host/programs/units';
+import { endRestartLoop, unitActivity } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { openRoleState } from '../../role-state/role-state';
-import { catalogue } from '../catalogue';
+import { catalogue, unitsOf } from '../catalogue';
 import { isTolerable, note, notesOf } from '../faults/notes';
 import { sharedFault } from '../faults/shared-fault';
 import type { Running } from '../running';
@@ -59,6 +59,8 @@ export async function diagnose(
       return new Failure('service-restarting', `${name} is being restarted`);
   }
   if (!(await isShared()) && isCritical && catalogue[name].externalReason && (await hasSiteChanged())) return undefined;
+  if (isCritical && restart === 'none' && problem.id === 'service-down')
+    fault ??= await deliberateStop(service, known, context);
   if (!fault) return isCritical ? withLoggedError(service, problem, deadline) : problem;
   const reported = fault.id === 'fails-everywhere' ? await withLoggedError(service, fault, deadline) : fault;
   if (isDown) {
@@ -66,6 +68,26 @@ export async function diagnose(
     await endRestartLoop(units, deadline);
   }
   return reported;
+}
+
+/**
+ * Recognises a stop by an administrator, or by an xCAT command that then failed: systemd would have restarted the unit after anything
+ * else. Pacemaker's recovery would interrupt the other services, so the deep monitor first gets one try to start it (repairs.ts).
+ */
+async function deliberateStop(
+  { name, units }: ServiceInstance,
+  { pendingConfig = [] }: Running,
+  { instance, isProbe, deadline }: ActionContext,
+): Promise<Failure | undefined> {
+  const wasTried = notesOf(instance)[name]?.down?.id === 'service-stopped';
+  const canStart = !pendingConfig.includes(name) && units.every((unit) => unitsOf(name).includes(unit));
+  if (isProbe || wasTried || !canStart || catalogue[name].supervisor !== 'systemd') return undefined;
+  const { isStopped, hasCrashed } = await unitActivity(units, Number.POSITIVE_INFINITY, deadline);
+  if (!isStopped || hasCrashed) return undefined;
+  return new Failure(
+    'service-stopped',
+    `${name} was stopped outside the cluster; the next monitor of depth 10 starts it`,
+  );
 }
 
 /** Adds the error from the journal of a unit that has ended. */

@@ -14,7 +14,7 @@ import { pendingRejection, reviewConfiguration } from './review-config';
 
 const startLimitMs = 10_000;
 
-/** Starts the services that a shared fault keeps down, unless their checker still objects. Pacemaker will not: it has seen no failure. */
+/** Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects. */
 export async function startRepaired(
   { services, site }: MonitoredState,
   { instance, deadline, log }: ActionContext,

@@ -1,7 +1,10 @@
+import { parseStatements } from '../../host/files/config-statements';
+import { tokensIn } from '../../host/files/config-tokens';
 import { parseShellVariables } from '../../host/files/shell-variables';
 import { splitAlias } from '../../host/network/interfaces';
-import { prefixLength, sameNetwork } from '../../host/network/ip-address';
+import { sameNetwork } from '../../host/network/ip-address';
 import type { Interfaces } from './interface-names';
+import { iscSubnet } from './isc-conf';
 
 const settingsFiles = ['/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'];
 const listVariables = ['INTERFACESv4', 'INTERFACES', 'DHCPDARGS', 'DHCPD_INTERFACE'];
@@ -14,11 +17,13 @@ export function unusableInterfaces(files: Readonly<Record<string, string>>, node
   const settings = parseShellVariables(settingsFiles.map((path) => files[path] ?? '').join('\n'));
   const list = listVariables.map((name) => settings.get(name)).find(Boolean) ?? '';
   const listed = (list.match(/(?<!\S)[a-z]\S*/g) ?? []).map((name) => splitAlias(name).nic);
-  const statements = Object.values(files).join('\n').replace(/#.*/g, '');
-  const subnets = [...statements.matchAll(/\bsubnet\s+([\d.]+)\s+netmask\s+([\d.]+)/gi)];
+  const statements = Object.entries(files).flatMap(([path, text]) =>
+    settingsFiles.includes(path) ? [] : [...parseStatements(tokensIn(text))],
+  );
+  const subnets = statements.flatMap((statement) => iscSubnet(statement) ?? []);
   const isUsable = node.addresses
     .filter(({ nic }) => listed.length === 0 || listed.includes(nic))
-    .some(({ ip }) => subnets.some(([, subnet = '', mask = '']) => sameNetwork(ip, subnet, prefixLength(mask) ?? 0)));
+    .some(({ ip }) => subnets.some((subnet) => sameNetwork(ip, subnet.ip, subnet.prefix)));
   if (isUsable) return undefined;
   const isMissing = listed.length > 0 && !listed.some((name) => node.names.includes(name));
   const names = listed.join(' or ') || 'any interface';

@@ -131,7 +131,8 @@ export async function configurationError(
   if (!rejection) return undefined;
   const { file, line, cause } = rejection;
   // The position comes first, because Pacemaker keeps only 128 characters.
-  return cause.startsWith(file) ? cause : `${file}${line === undefined ? '' : `:${line}`}: ${cause}`;
+  const text = cause.replace(/^Syntax check failed with: /, '');
+  return text.startsWith(file) ? text : `${file}${line === undefined ? '' : `:${line}`}: ${text}`;
 }
 
 async function checkConserver(deadline: Deadline): Promise<Verdict> {

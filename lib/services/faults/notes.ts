@@ -7,7 +7,7 @@ import type { ServiceName } from '../catalogue';
 export type Problem = Pick<Failure, 'id' | 'message'>;
 
 export interface ServiceNotes {
-  /** The fault of the shared data that keeps the service down. */
+  /** The fault of the shared data, or the deliberate stop, that keeps the service down. */
   readonly down?: Problem | undefined;
   /** When a monitor first gave up waiting for its restart, in seconds after boot. */
   readonly restartingSince?: number | undefined;
@@ -58,6 +58,6 @@ export function isSharedFault({ id }: Problem): boolean {
 /** Whether neither a restart nor a failover would solve a problem, so that it only makes the resource degraded. */
 export function isTolerable(problem: Problem): boolean {
   const changes = ['config-invalid', 'site-changed', 'master-changed'];
-  const delays = ['service-restarting', 'xcatd-busy', 'xcatd-waits', 'storage-delayed'];
+  const delays = ['service-restarting', 'service-stopped', 'xcatd-busy', 'xcatd-waits', 'storage-delayed'];
   return isSharedFault(problem) || [...changes, ...delays].includes(problem.id);
 }

@@ -64,7 +64,7 @@ async function kea(t: Test, agents: AgentNode): Promise<void> {
   for (const unit of units) t.not((await node.exec(['systemctl', 'is-enabled', unit])).stdout.trim(), 'enabled', unit);
   succeeds(t, await agents.monitor(agent, few));
   await node.run(['systemctl', 'stop', 'kea-dhcp4-server']);
-  ends(t, await monitorUntil(agents, 1), 1, 'service-down', 'it is lost');
+  ends(t, await monitorUntil(agents, 190), 190, 'service-stopped', 'it is lost');
   succeeds(t, await act(agents, 'start', { ...few, ...never }), 'and comes back');
   await node.run(['rm', '/run/resource-agents/xcatha/services.json']);
   succeeds(t, await act(agents, 'stop', few));

@@ -58,7 +58,7 @@ async function losses(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', never));
   const lose: readonly [what: string, words: string[], code: number, id: string][] = [
     ['a web server was stopped', ['systemctl', 'stop', 'apache2'], 190, 'service-degraded'],
-    ['the name server was stopped', ['systemctl', 'stop', 'named'], 1, 'service-down'],
+    ['the name server was stopped', ['systemctl', 'stop', 'named'], 190, 'service-stopped'],
     [
       'the main process of xcatd was killed (-9)',
       ['pkill', '-KILL', '--full', '^xcatd: SSL listener'],

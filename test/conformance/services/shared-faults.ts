@@ -9,6 +9,7 @@ export const sharedFaults: Cases = {
   'a missing interface in site.dhcpinterfaces stops only DHCP': missingInterface,
   'errors in an include, a zone and conserver.cf are named before a start meets them': unloadedErrors,
   'a switch to Kea is followed, and a typing error in its file stops only DHCP': keaTypo,
+  'a stopped name server is started again, and fails the monitor if this host cannot run it': stoppedServer,
   'a policy that denies root fails neither a monitor nor a start': deniedRoot,
   'a monitor that meets a restart, a new domain or a new port does not fail': ordinaryChanges,
 };
@@ -103,6 +104,18 @@ async function keaTypo(t: Test, agents: AgentNode): Promise<void> {
   await takeOver(t, agents, few);
   await degraded(t, agents, 0, 'config-replaced', /kea-dhcp4\.conf:\d+/);
   await shell(agents, 'chtab -d key=dhcpbackend site');
+}
+
+async function stoppedServer(t: Test, agents: AgentNode): Promise<void> {
+  const obstacle = '/run/systemd/system/named.service.d/obstacle.conf';
+  succeeds(t, await act(agents, 'start', few));
+  await shell(agents, 'systemctl stop named');
+  await degraded(t, agents, 0, 'service-stopped', /named/);
+  succeeds(t, await agents.monitor(agent, few, 10));
+  await agents.node.writeFile(obstacle, '[Service]\nExecStartPre=/bin/false\n');
+  await shell(agents, 'systemctl daemon-reload; systemctl kill -s KILL named');
+  ends(t, await agents.monitor(agent, few), 1, 'service-down');
+  await shell(agents, `rm ${obstacle}; systemctl daemon-reload; systemctl reset-failed named`);
 }
 
 async function deniedRoot(t: Test, agents: AgentNode): Promise<void> {

@@ -207,6 +207,17 @@ test('a certificate that is missing on the shared directory is named, and causes
   t.strictSame(await restart(), well);
 });
 
+test('a unit that was stopped by hand is started by the deep monitor, and fails if it does not start', async (t) => {
+  const { mn1, world, run } = await node(t);
+  world.unitState = 'ActiveState=inactive\n';
+  for (const code of [0, 1]) {
+    mn1.systemd.end('apache2');
+    t.match(await run('monitor'), { code: 190, reason: /^\[service-stopped\] http/ });
+    t.match(await run('monitor', 10), { code });
+    mn1.refuse('systemctl start apache2.service');
+  }
+});
+
 test('ports in the site table that the servers do not use yet are no failure', async (t) => {
   const { world, run } = await node(t);
   const [installMonitor] = findProcesses((words) => words === 'xcatd: install monitor');
