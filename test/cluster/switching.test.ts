@@ -36,7 +36,6 @@ test('a set-up that fails on the copy keeps the files written there, and not its
     rm "$0"; cp /tftpboot/pxelinux.cfg/cn9 /install/trial; exit 1; fi; esac; exec /usr/bin/systemctl "$@"`;
   await node.writeFile('/usr/local/sbin/systemctl', `#!/bin/sh\n${failing}\n`, 0o755);
   const { stderr } = await setUp();
-  t.comment(stderr);
   t.match(stderr, /has been rolled back/);
   t.equal(
     await sh('cat /install/trial /tftpboot/pxelinux.cfg/cn9'),
@@ -49,8 +48,7 @@ test('files written while the group stays stopped are collected, and an open dow
     t.match(await setUp(), { code: 0, stdout: /are off until mn2/ });
     await sh(`mkfifo /run/rest; systemd-run sh -c 'exec >/install/iso; printf 1; exec cat /run/rest'`);
     const started = await setUp('--serve-at-once');
-    t.comment(started.stderr);
-    t.match(started, { code: 0, stderr: /cat \(\d+\) uses \/install\/iso, which the shared data now covers/ });
+    t.match(started, { code: 0, stdout: /cat \(\d+\) uses \/install\/iso, which the shared data now covers/ });
   });
 });
 
