@@ -20,12 +20,12 @@ for (const { name, parameters, actions, longdesc, shortdesc } of definitions) {
       t.match(row.shortdesc, /^[^A-Z\n.][^\n]*[^.]$/, `${parameter}: a phrase on one line`);
       t.match(row.longdesc, /^[\s\S]+\.$/, `${parameter}: whole sentences`);
       if (row.default !== undefined) t.equal(parameterProblem(row, row.default), undefined, parameter);
-      t.notOk(row.required && row.default !== undefined, `${parameter}: required and a default`);
+      t.notOk(row.required && row.default !== undefined, `${parameter}: a required parameter has no default`);
       for (const value of row.oneOf ?? []) t.match(row.longdesc, value, `${parameter}: the text explains ${value}`);
     }
   });
 
-  test(`${name}: its actions are those of the contract, with time limits`, async (t) => {
+  test(`${name}: declares the OCF actions, each with a timeout`, async (t) => {
     t.strictSame(
       [...new Set(actions.map((action) => action.name))],
       ['start', 'stop', 'monitor', 'reload-agent', 'meta-data', 'validate-all'],

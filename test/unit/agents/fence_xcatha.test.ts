@@ -6,67 +6,67 @@ import { noLog } from '../../../lib/ocf/log';
 import { parameterProblem } from '../../../lib/ocf/parameters';
 import { fakeClock } from '../fake-clock';
 
-/** A healthy node that has lost one which was not the management node, but for what is said otherwise. */
+/** The default view: a healthy node that has lost the passive node. */
 const lost: ClusterView = {
   isFencingPending: async () => false,
   isMember: async () => false,
   whyIsolated: async () => undefined,
   isServedElsewhere: async () => false,
 };
-const patience = { network: 30_000, rejoin: 20_000, tie: 10_000 };
+const delays = { network: 30_000, rejoin: 20_000, tie: 10_000 };
 
-/** What speaks against fencing, and how long that took on a fake clock, ms. */
+/** Returns the reason against fencing, and the milliseconds that the decision took on a fake clock. */
 async function judge(t: Test, view: Partial<ClusterView>): Promise<[reason: string | undefined, ms: number]> {
   const clock = fakeClock(t);
-  const reason = await reasonAgainst({ ...lost, ...view }, patience, Deadline.in(120_000), noLog);
+  const reason = await reasonAgainst({ ...lost, ...view }, delays, Deadline.in(120_000), noLog);
   return [reason, clock.now()];
 }
 
-/** Answers in their order, the last one for good. */
-function inTurn<T>(...answers: T[]): () => Promise<T> {
+/** Returns the answers in order, and then repeats the last one. */
+function inSequence<T>(...answers: T[]): () => Promise<T> {
   return async () => (answers.length > 1 ? answers.shift() : answers[0]) as T;
 }
 
 test('a node that has crashed is fenced at once', async (t) => {
   const [reason, ms] = await judge(t, {});
   t.equal(reason, undefined);
-  t.equal(ms, 0, 'it waits for nothing');
+  t.equal(ms, 0, 'there is no delay');
 });
 
-test('one that is still there has failed to stop something: it is fenced at once, also from a node without network', async (t) => {
+test('a cluster member whose stop has failed is fenced at once, even by an isolated node', async (t) => {
   const [reason, ms] = await judge(t, { isMember: async () => true, whyIsolated: async () => 'no link' });
   t.equal(reason, undefined);
-  t.equal(ms, 0, 'it waits for nothing');
+  t.equal(ms, 0, 'there is no delay');
 });
 
-test('a node that is cut off waits for the network, and then for the other one', async (t) => {
+test('an isolated node waits for the network, and then for its peer to rejoin', async (t) => {
   const [reason, ms] = await judge(t, { whyIsolated: async () => 'no link' });
   t.equal(reason, 'no link');
-  t.equal(ms, patience.network);
+  t.equal(ms, delays.network);
   const back = await judge(t, {
-    whyIsolated: inTurn<string | undefined>('no link', undefined),
-    isMember: inTurn(false, true),
+    whyIsolated: inSequence<string | undefined>('no link', undefined),
+    isMember: inSequence(false, true),
   });
   t.equal(back[0], 'it has joined the cluster again');
-  const dead = await judge(t, { whyIsolated: inTurn<string | undefined>('no link', undefined) });
-  t.equal(dead[0], undefined, 'who does not come back with the network is fenced');
+  const dead = await judge(t, { whyIsolated: inSequence<string | undefined>('no link', undefined) });
+  t.equal(dead[0], undefined, 'a peer that does not rejoin once the network is back is fenced');
 });
 
-test('a management node that lives has a head start', async (t) => {
+test('fencing is delayed while the target still serves as the management node', async (t) => {
   const [reason, ms] = await judge(t, { isServedElsewhere: async () => true });
   t.equal(reason, undefined);
-  t.equal(ms, patience.tie);
-  const found = await judge(t, { isServedElsewhere: async () => true, isMember: inTurn(false, true) });
+  t.equal(ms, delays.tie);
+  const found = await judge(t, { isServedElsewhere: async () => true, isMember: inSequence(false, true) });
   t.equal(found[0], 'it has joined the cluster again');
 });
 
-test('a node that is alone and to be fenced lets the other one fence first', async (t) => {
+test('a node whose own fencing is pending lets its peer fence first', async (t) => {
   const [reason, ms] = await judge(t, { isFencingPending: async () => true });
-  t.equal(reason, undefined, 'if nobody has, the other one is dead');
-  t.equal(ms, 2 * patience.tie);
+  t.equal(reason, undefined, 'if the peer does not fence this node, the peer is fenced');
+  t.equal(ms, 2 * delays.tie);
 });
 
-/** Runs the agent as Pacemaker does (a text for stdin), or as a person does (words). */
+/** Runs the agent with options on stdin (a string), as Pacemaker does, or with command-line arguments (an array). */
 async function run(
   given: string | readonly string[],
   objection = agent.objection,
@@ -100,7 +100,7 @@ test('options are understood from stdin and from a command line', async (t) => {
   ]);
 });
 
-test('it refuses when its consent could count alone, or when it cannot tell', async (t) => {
+test('the agent refuses if its success alone could count as fencing, or if it cannot determine that', async (t) => {
   const consent = async () => undefined;
   const unreadable = async () => {
     throw new Error('cibadmin timed out');
@@ -117,21 +117,25 @@ test('it refuses when its consent could count alone, or when it cannot tell', as
   t.match(await run('action=off\nip=10.0.0.100\n', consent), { code: 1, stderr: 'no node to fence' });
 });
 
-test('a refusal is said in one line; with a real device behind it, an error keeps nobody from being fenced', async (t) => {
+test('a refusal is reported in one line; an internal error does not block fencing by a real device', async (t) => {
   const off = 'action=off\nnodename=mn1\nip=10.0.0.100\n';
   t.same(await run(off, async () => 'not now'), { code: 1, stdout: '', stderr: 'fence_xcatha: not now\n' });
   const broken = async () => {
     throw new Error('broken');
   };
   t.equal((await run(off, broken)).code, 0);
-  t.equal((await run('action=off\nnodename=mn1\nip=ten\n')).code, 0, 'nor does a typing error');
-  t.match(await run('action=monitor\nip=ten\n'), { code: 1, stderr: /parameter ip="ten"/ }, 'which the monitor tells');
+  t.equal((await run('action=off\nnodename=mn1\nip=ten\n')).code, 0, 'an invalid parameter does not block fencing');
+  t.match(
+    await run('action=monitor\nip=ten\n'),
+    { code: 1, stderr: /parameter ip="ten"/ },
+    'the monitor reports the invalid parameter',
+  );
   t.equal((await run('action=monitor\nip=10.0.0.100\n')).code, 0);
   t.equal((await run('action=on\nnodename=mn1\n')).code, 0);
   t.match(await run('action=list\n'), { code: 1, stderr: /no action "list"/ });
 });
 
-test('the meta-data has each parameter, and nothing by which Pacemaker would ask whom the device fits', async (t) => {
+test('the meta-data lists every parameter, and neither the list nor the status action', async (t) => {
   const text = (await run('action=metadata\n')).stdout;
   t.equal(text, fenceMetadata(agent.definition));
   for (const [name, row] of Object.entries(agent.definition.parameters)) {

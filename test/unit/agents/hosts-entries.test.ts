@@ -32,7 +32,7 @@ const edit = (change: (text: string) => string) => writeFileSync('/etc/hosts', c
 const deleteNode = (node: Interface) => edit((text) => edited(text, (lines) => withoutInterfaces(lines, [node])));
 const entries = (text: string) => text.match(/^[\da-f].*$/gm)?.sort() ?? [];
 
-/** One machine plays the hosts left and right in turn, each with its own /etc/hosts. xCAT was on left, which is active. */
+/** Simulates the hosts left and right in turn on one machine, each with its own /etc/hosts. left had xCAT first and is active. */
 async function pair(t: Test, left: string, right = base) {
   const disks = { left, right };
   const nodes = new Set(['cn1', 'cn9']);
@@ -54,7 +54,7 @@ async function pair(t: Test, left: string, right = base) {
   const start = () => restoreHostsEntries(site, 'auto', false, roleState, roleState.deadline);
   const save = () => saveHostsEntries(site, roleState);
   const stop = async () => dropRoleLines(await save());
-  /** After a power cut there is only what was saved before, and the clean-up at boot. */
+  /** A power cut saves nothing; only the cleanup at boot runs. */
   const move = async (end: 'stop' | 'power cut' = 'stop') => {
     await (end === 'stop' ? stop() : dropRoleLines());
     disks[active] = read();
@@ -89,7 +89,7 @@ const forms: Readonly<Record<string, readonly [Interface, LineForm?]>> = {
 for (const [name, [node, form]] of Object.entries(forms)) {
   const production = withNodes(base, [cn1, node], form);
 
-  test(`${name}: the line moves as it is, until its node is removed`, async (t) => {
+  test(`${name}: the line follows each failover unchanged until its node is removed`, async (t) => {
     const { move, nodes, remove } = await pair(t, production);
     t.strictSame(entries(read()), entries(production), 'after the adoption');
     await move();
@@ -127,7 +127,7 @@ test('a changed address, alias or form replaces the former line', async (t) => {
   t.strictSame(entries(read()), expected);
 });
 
-test("a node's line that was written by hand goes with the node, and stays in the host's own file", async (t) => {
+test("a hand-written line is removed with its node, but is kept in the host's original file", async (t) => {
   const own = `${base}10.0.0.19\tcn9 # rack 3\n`;
   const { move, stop, host, remove, start } = await pair(t, own);
   await move();
@@ -141,7 +141,7 @@ test("a node's line that was written by hand goes with the node, and stays in th
   t.has(host.files(), { '/etc/hosts': base, '/etc/hosts.xcatha-before': own });
 });
 
-test('a node that a release without the history has removed stays away', async (t) => {
+test('a node removed by a release that kept no history does not reappear', async (t) => {
   const { stop, start, roleState } = await pair(t, withNodes(base, [cn1, { ...cn9, aliases: 'login' }]));
   await stop();
   await roleState.write('hosts', ['10.0.0.11 cn1 cn1.cluster ']);
@@ -149,7 +149,7 @@ test('a node that a release without the history has removed stays away', async (
   t.notMatch(read(), 'cn9');
 });
 
-test('lines of nodes that were removed before there was a history stay away at every start', async (t) => {
+test('nodes removed before a history was kept do not reappear at any start', async (t) => {
   const own = withNodes(base, [cn1]);
   const { move, save, roleState } = await pair(t, own, withNodes(own, [cn9], { longFirst: true }));
   for (const time of ['first', 'after an upgrade while the host was active', 'later']) {
@@ -178,7 +178,7 @@ test('each host keeps its own address for a name', async (t) => {
   }
 });
 
-test('a further address of a name moves too', async (t) => {
+test('an additional address of a name follows a failover', async (t) => {
   const own = `${withNodes(base, [cn1])}10.0.0.9 nas\n`;
   const further = '10.1.0.9 nas\nfd00::9 nas\n';
   const { move } = await pair(t, own + further, `${own}fd00::11 cn1\n`);
@@ -186,7 +186,7 @@ test('a further address of a name moves too', async (t) => {
   t.strictSame(entries(read()), entries(`${own}${further}fd00::11 cn1\n`));
 });
 
-test('a line that was copied from a node and edited on the passive host counts', async (t) => {
+test('a line in the makehosts format that was added on the passive host is kept', async (t) => {
   const { move, disks } = await pair(t, withNodes(base, [cn1]));
   await move();
   disks.left += '10.0.0.70 printer printer.cluster \n';
@@ -195,7 +195,7 @@ test('a line that was copied from a node and edited on the passive host counts',
 });
 
 for (const end of ['stop', 'power cut'] as const) {
-  test(`${end}: what was written by hand and is not saved stays on its host`, async (t) => {
+  test(`${end}: unsaved hand-written lines stay on their host`, async (t) => {
     const { move, save, disks } = await pair(t, withNodes(base, [cn1]));
     await move();
     await recordNodes(['cn1', 'cn9']);
@@ -210,7 +210,7 @@ for (const end of ['stop', 'power cut'] as const) {
   });
 }
 
-test("a power cut while makehosts rewrites the file costs none of the host's own lines", async (t) => {
+test("the host's own lines survive a power cut while makehosts rewrites the file", async (t) => {
   const own = `${base}10.0.0.80 my_printer\n`;
   const { move, disks } = await pair(t, withNodes(base, [cn1, { ...cn9, aliases: 'login' }]), own);
   for (const [end, zeros] of [
@@ -241,12 +241,12 @@ test('a repeated start that fails leaves nothing of the other host behind', asyn
   t.equal(read(), base);
 });
 
-test('makehosts runs at the first start of a site that has no lines of nodes', async (t) => {
+test('makehosts runs at the first start if /etc/hosts has no node entries', async (t) => {
   await pair(t, base);
   t.equal(read(), withNodes(base, [cn1, cn9]));
 });
 
-test('makehosts runs at the first start on tables from elsewhere', async (t) => {
+test('makehosts runs at the first start if the tables come from another host', async (t) => {
   const { stop, start, roleState } = await pair(t, withNodes(base, [cn1]));
   await stop();
   await roleState.remove('hosts');
@@ -255,7 +255,7 @@ test('makehosts runs at the first start on tables from elsewhere', async (t) => 
   t.equal(read(), withNodes(base, [cn1, cn9]));
 });
 
-test("100,000 nodes followed by as many lines of the site's own", async (t) => {
+test('a file with 100,000 nodes and as many hand-written lines survives a failover', async (t) => {
   const numbers = Array.from({ length: 100_000 }, (_, index) => index);
   const address = (net: number, number: number) => `10.${net + (number >> 16)}.${(number >> 8) & 255}.${number & 255}`;
   const made = numbers.map((number) => `${address(16, number)} n${number} n${number}.cluster \n`).join('');

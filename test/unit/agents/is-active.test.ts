@@ -20,7 +20,7 @@ function answer(uid = 0): string {
   return `${code} ${said}`.trim();
 }
 
-test('--is-active follows the data, without Pacemaker, and speaks only where there is no answer', async (t) => {
+test('--is-active reports whether the data is attached, needs no Pacemaker, and prints only errors', async (t) => {
   const mn1 = machine(t, { files });
   t.equal(answer(), '1');
   await mn1.run(agent, 'start', data);

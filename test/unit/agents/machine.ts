@@ -17,24 +17,24 @@ import { serveConfiguration } from '../../../lib/services/faults/configuration';
 import { sourceTree } from '../support';
 import { Systemd, type Units } from './systemd';
 
-/** A program of the machine: what it answers is its output, or all there is to say; undefined: it succeeds in silence. */
+/** A simulated program. It returns its stdout, a full result, or undefined for success without output. */
 export type Program = (args: readonly string[], input: string) => Answer;
 type Answer = string | { readonly code?: number; readonly stdout?: string; readonly stderr?: string } | undefined;
 
-/** What a machine has beside the usual. */
+/** The files, programs and units that a machine has in addition to the defaults. */
 export interface Equipment {
   readonly files?: Readonly<Record<string, string>>;
   readonly programs?: Readonly<Record<string, Program>>;
   readonly units?: Units;
 }
 
-/** A made machine. */
+/** A simulated machine. */
 export interface Machine {
-  /** What was changed since the last look, in its order: programs that were run, files and links outside /run. */
+  /** The changes since the last call, in order: programs run, and files and links changed outside /run. */
   changes(): string[];
-  /** From now on this change fails, as it stands in `changes`; undefined: none does. */
+  /** Makes this change fail from now on. It is written as `changes` lists it; undefined clears the fault. */
   refuse(change: string | undefined): void;
-  /** The files of the disk, links as `-> target`; without those that every machine has and no agent changes. */
+  /** The files on disk, with links as `-> target`. Omits the default files, which no agent changes. */
   files(): Record<string, string>;
   readonly systemd: Systemd;
   log(): string;
@@ -48,7 +48,7 @@ export interface Machine {
   ): Promise<{ readonly code: number; readonly reason: string }>;
 }
 
-const usualFiles = {
+const defaultFiles = {
   '/etc/os-release': 'ID=debian\nVERSION_ID="12"\n',
   '/etc/hostname': 'mn1\n',
   '/proc/uptime': '1000.00 900.00\n',
@@ -59,22 +59,22 @@ const usualFiles = {
   '/sys/class/net/eth0/address': '02:00:00:00:00:01\n',
 };
 
-/** Programs that change nothing, or whose changes are noted as they make them. */
-const unnoted = [
+/** Commands that are not recorded as changes: they are read-only, or their file operations are recorded instead. */
+const unrecordedCommands = [
   /^(cat|stat|dd|rm|xcatha internal (storage|read-config)|ip -j|timeout \S+ \S+ arping|systemctl (is-|show)|journalctl)/,
   /^(lsxcatd|tabdump|conserver -S|mariadbd --version|mariadb .* SELECT )/,
 ];
 
 /**
- * Makes a machine for one test, on which the agents and all of lib/ run as they are. Made is what Node offers them: files, programs,
- * signals, addresses and the clock. All paths lead below a directory of the test, and no program is started.
+ * Creates a simulated machine for one test, on which the agents and all of lib/ run unmodified. It replaces Node's APIs for files,
+ * programs, signals, addresses and the clock. All paths are redirected to a test directory, and no real program is started.
  */
 export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equipment): Machine {
   const root = t.testdir({});
   const systemd = new Systemd(root, units);
   const changes: string[] = [];
   let refused: string | undefined;
-  /** Notes a change that is about to be made. Returns whether it is refused. */
+  /** Records a change that is about to be made. Returns whether it must fail. */
   const isRefused = (change: string): boolean => {
     changes.push(change);
     return change === refused;
@@ -85,7 +85,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
   const known: Readonly<Record<string, Program>> = {
     ...storageTools,
     ip: network.ip,
-    timeout: () => 'Sent 2 probes (2 broadcast(s))\nReceived 0 response(s)\n', // of arping
+    timeout: () => 'Sent 2 probes (2 broadcast(s))\nReceived 0 response(s)\n', // arping's output
     systemctl: systemd.systemctl,
     hostname: ([name = '']) => {
       hostname = name;
@@ -99,7 +99,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
   };
   const answer: Program = ([program = '', ...args], input) => {
     const words = [program, ...args].join(' ');
-    if (!unnoted.some((form) => form.test(words)) && isRefused(words)) return { code: 1, stderr: 'refused' };
+    if (!unrecordedCommands.some((form) => form.test(words)) && isRefused(words)) return { code: 1, stderr: 'refused' };
     return known[program]?.(args, input);
   };
 
@@ -114,7 +114,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
       },
     }),
     replace(os, { hostname: () => hostname, networkInterfaces: addresses }),
-    // Nobody waits, and time passes all the same.
+    // Sleeping advances the clock without waiting.
     replace(performance, { now: () => now.call(performance) + skippedMs }),
     replace(Deadline.prototype, {
       async sleep(this: Deadline, ms: number) {
@@ -129,7 +129,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
     syncBuiltinESMExports();
   });
 
-  for (const [path, text] of Object.entries({ ...usualFiles, ...files })) outputFileSync(join(root, path), text);
+  for (const [path, text] of Object.entries({ ...defaultFiles, ...files })) outputFileSync(join(root, path), text);
   systemd.begin('agent', process.pid);
   delete process.env.HA_RSCTMP;
   setSelfCommand(['/usr/lib/xcatha/xcatha']);
@@ -160,7 +160,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equi
   };
 }
 
-/** Replaces functions of an object of Node's; returns what undoes it. */
+/** Replaces functions of an object. Returns a function that restores them. */
 function replace(object: object, functions: Readonly<Record<string, unknown>>): () => void {
   const names = Object.keys(functions) as (keyof typeof object)[];
   const originals = Object.fromEntries(names.map((name) => [name, object[name]]));
@@ -173,8 +173,8 @@ function systemError(code: string, what: string): Error {
 }
 
 /**
- * The functions of node:fs that take a path, for paths below `root`. The source tree stays where it is, for what is loaded from there; the
- * root lies in it.
+ * Wraps the functions of node:fs so that paths resolve below `root`. Paths in the source tree are not redirected, because modules are
+ * loaded from there and `root` is inside it.
  */
 function filesBelow(root: string, isRefused: (change: string) => boolean): Record<string, unknown> {
   const real = { ...fs };
@@ -215,7 +215,7 @@ function filesBelow(root: string, isRefused: (change: string) => boolean): Recor
   };
 }
 
-/** A new text of a file before it takes its place, or a trial of the storage. */
+/** Whether the path is the temporary file of an atomic write or of a storage probe. */
 function isTemporary(path: string): boolean {
   return /^\.(new-|probe-|(.*\.)?xcatha-new$)/.test(basename(path));
 }
@@ -228,10 +228,10 @@ function diskBelow(root: string): Record<string, string> {
     return fs.readdirSync(join(root, path)).flatMap((name) => below(`${path}/${name}`));
   };
   const tops = fs.readdirSync(root).filter((name) => !['proc', 'sys', 'run', 'lib'].includes(name));
-  return Object.fromEntries(tops.flatMap((name) => below(`/${name}`)).filter(([path]) => !(path in usualFiles)));
+  return Object.fromEntries(tops.flatMap((name) => below(`/${name}`)).filter(([path]) => !(path in defaultFiles)));
 }
 
-/** The tools of storage.ts. What is missing is said apart, as they do it. */
+/** The tools that storage.ts runs. Like the real ones, they report missing paths on stderr. */
 const storageTools: Readonly<Record<string, Program>> = {
   cat: ([, path = '']) => forEach([path], () => fs.readFileSync(path, 'utf8')),
   stat: ([, , , ...paths]) =>
@@ -254,7 +254,7 @@ function forEach(paths: readonly string[], work: (path: string) => string): Answ
   return { code: missing.length > 0 ? 1 : 0, stdout: stdout.join(''), stderr: stderr.join('') };
 }
 
-/** The IPv4 addresses of the machine, as the program `ip` and Node tell and change them. */
+/** The machine's IPv4 addresses, with simulations of `ip` and os.networkInterfaces. */
 function networkOf() {
   const held = [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24, label: 'eth0' }];
   const ip: Program = ([verb, what, place = '', ...words]) => {
@@ -275,7 +275,7 @@ function networkOf() {
   return { ip, addresses };
 }
 
-/** What stands for spawn of node:child_process: a child that ends as soon as it has read its input. */
+/** Replaces spawn of node:child_process. The child exits as soon as it has read its input. */
 function spawner(isInstalled: (program: string) => boolean, answer: Program) {
   type Stdio = string | readonly (string | number)[];
   return (path: string, args: readonly string[], { stdio = 'pipe' }: { readonly stdio?: Stdio }) => {

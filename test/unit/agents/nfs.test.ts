@@ -11,7 +11,7 @@ import { nfsChangeSaver } from '../../../lib/services/nfs/saved-clients';
 import { cleanUpNfsAtBoot } from '../../../lib/services/nfs/stop';
 import { type Machine, machine, type Program } from './machine';
 
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 const address = { ip: '10.0.0.100', nic: 'eth0', hostname: 'xcatmn' };
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
 const savedClients = '/shared/.xcatha/luggage/nfs-clients.json';
@@ -40,7 +40,7 @@ const files = {
 
 interface Node {
   readonly mn1: Machine;
-  /** What was done to the server and the packet filter since the last look. */
+  /** The operations on the NFS server and the packet filter since the last call. */
   steps(): string[];
   /** The NFSv4 client records. */
   readonly records: string[];
@@ -92,8 +92,8 @@ async function node(t: Test, more: Readonly<Record<string, string>> = {}, rpcinf
   const units = { 'nfs-server': { processes: ['nfsd'], ports: [2049] } };
   const mn1 = machine(t, { files: { ...files, ...more }, units, programs });
   if (more['/etc/exports']?.includes('/home')) mn1.systemd.systemctl(['start', 'nfs-server'], '');
-  t.strictSame(await mn1.run(vip, 'start', address), well);
-  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat,/install' }), well);
+  t.strictSame(await mn1.run(vip, 'start', address), success);
+  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat,/install' }), success);
   return {
     mn1,
     records,
@@ -110,28 +110,28 @@ function write(path: string, text: string): void {
 const saved = (path: string) => JSON.parse(readFileSync(path, 'utf8'));
 const exported = () => configuredExports().map(({ path, options }) => `${path} ${options}`);
 
-test('clients wait from the start of the address until the server knows them, and again before it stops', async (t) => {
+test('NFS clients are blocked from the start of the address until their records are restored, and again during the stop', async (t) => {
   const { mn1, steps, records, network } = await node(t);
   t.strictSame(steps(), ['block virtual address']);
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   t.strictSame(steps(), ['start', 'open virtual address', 'notify 10.0.0.11 of 10.0.0.100']);
   t.strictSame(records, ['0a'], "this node's old record is gone");
   t.strictSame(exported(), ['/install rw']);
-  t.strictSame(await network('monitor'), well, 'although exportfs exits with 1');
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('monitor'), success, 'although exportfs exits with 1');
+  t.strictSame(await network('start'), success);
   t.strictSame(steps(), [], 'a second start leaves the server alone');
 
   records.push('0b');
   write('/var/lib/nfs/sm/cn2', monitored('10.0.0.12', 'xcatmn'));
   write('/etc/exports.d/images.exports', '/install/images *(ro)\n');
   for (const stop of ['the stop', 'a second stop']) {
-    t.strictSame(await network('stop'), well);
+    t.strictSame(await network('stop'), success);
     t.strictSame(saved(savedClients), { v4: ['0a', '0b'], v3: ['10.0.0.12'] }, stop);
     t.strictSame(Object.keys(saved(savedExports).files), ['/etc/exports', '/etc/exports.d/images.exports'], stop);
   }
   t.strictSame(steps().slice(0, 2), ['block virtual address', 'stop']);
   t.strictSame(exported(), []);
-  t.strictSame(await mn1.run(vip, 'stop', address), well);
+  t.strictSame(await mn1.run(vip, 'stop', address), success);
   t.strictSame(steps(), ['open virtual address']);
 });
 
@@ -141,14 +141,14 @@ test("a server with the host's own exports is restarted, and keeps its own clien
     '/var/lib/nfs/sm/desk': monitored('10.0.0.20', 'mn1'),
   });
   steps();
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   const start = steps();
   t.strictSame(start.slice(0, 3), ['block host', 'stop', 'start']);
   t.strictSame(start.slice(3, 5).sort(), ['open host', 'open virtual address']);
   t.strictSame(start.slice(5).sort(), ['notify 10.0.0.11 of 10.0.0.100', 'notify 10.0.0.20 of host']);
   t.strictSame(records.toSorted(), ['0a', 'ff']);
 
-  t.strictSame(await network('stop'), well);
+  t.strictSame(await network('stop'), success);
   t.strictSame(steps(), [
     'block virtual address',
     'block host',
@@ -166,18 +166,18 @@ test('where lockd runs for mounts of the host, NFSv3 clients get the grace perio
   const rules = mn1.changes().join('\n');
   t.match(rules, /locks .* elements = { 38401 }/, 'only its open connections are held');
   t.match(rules, /connections .* elements = { 111, 2049, 38401 }/, "lockd's port is blocked too");
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   t.strictSame(records, ['0a', absentClient]);
-  t.strictSame(await network('stop'), well);
+  t.strictSame(await network('stop'), success);
   t.strictSame(saved(savedClients).v4, ['0a']);
 });
 
 test('an NFSv4.0 client that the kernel has not recorded again is saved, and known after a restart', async (t) => {
   const { records, network } = await node(t, { '/etc/exports': '/install *(ro)\n/home *(rw)\n' });
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   write('/proc/fs/nfsd/clients/3/info', 'status: confirmed\nname: "A\\x00\\x22"\nminor version: 0\n');
   write('/proc/fs/nfsd/clients/4/info', 'status: courtesy\nname: "B"\nminor version: 0\n');
-  t.strictSame(await network('stop'), well);
+  t.strictSame(await network('stop'), success);
   t.strictSame(saved(savedClients).v4, ['0a', '410022', 'ff']);
   t.strictSame(records.toSorted(), ['0a', '410022', 'ff']);
 });
@@ -188,7 +188,7 @@ test('changes are saved while the node is active; clients that may still reclaim
   const save = nfsChangeSaver();
   await save();
   t.strictSame(saved(savedClients).v4, ['0a'], 'not before the start');
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   write('/var/lib/nfs/sm/cn2', monitored('10.0.0.12', 'xcatmn'));
   write('/var/lib/nfs/sm/nas', monitored('10.0.0.9', 'mn1'));
   await save();
@@ -202,37 +202,37 @@ test('changes are saved while the node is active; clients that may still reclaim
 
 test('after a crash the node exports no shared path, and announces its boot under its own name', async (t) => {
   const { mn1, network } = await node(t);
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   write('/var/lib/nfs/sm/cn2', monitored('10.0.0.12', 'xcatmn'));
-  t.strictSame(await mn1.run(vip, 'stop', address), well);
+  t.strictSame(await mn1.run(vip, 'stop', address), success);
   await cleanUpNfsAtBoot(['/install'], Deadline.in(5000));
   t.strictSame(exported(), []);
   t.equal(readFileSync('/var/lib/nfs/sm/cn2', 'utf8'), monitored('10.0.0.12', 'mn1'));
 });
 
-test("a pair of an earlier release has saved nothing: the node's own lines and records count", async (t) => {
+test("if an earlier release has saved no NFS state, the node's own exports and client records are used", async (t) => {
   const { records, network } = await node(t);
   for (const file of [savedClients, savedExports]) rmSync(file);
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   t.strictSame([exported(), records], [['/install ro'], ['ff']]);
 });
 
-test('with except=nfs the node gets its own lines back, and clients are not held', async (t) => {
+test("with except=nfs the node's own exports are restored, and clients are unblocked", async (t) => {
   const { steps, network } = await node(t, { '/etc/exports': '#xcatha /install *(ro)\n' });
-  t.strictSame(await network('start', 'xcatd,consoles,nfs'), well);
+  t.strictSame(await network('start', 'xcatd,consoles,nfs'), success);
   t.strictSame(steps(), ['block virtual address', 'open virtual address']);
-  t.strictSame(await network('stop', 'xcatd,consoles,nfs'), well);
+  t.strictSame(await network('stop', 'xcatd,consoles,nfs'), success);
   t.strictSame([exported(), steps()], [['/install ro'], []]);
 });
 
 test('files beyond the size limit do not make a stop fail, and are left as they are', async (t) => {
   const { mn1, network } = await node(t);
-  t.strictSame(await network('start'), well);
+  t.strictSame(await network('start'), success);
   const [paths, size] = [['/etc/exports', '/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'], 2 ** 28 + 1];
   for (const path of paths) truncateSync(path, size);
   for (const stop of ['the stop', 'a second stop']) {
-    t.strictSame(await network('stop'), well, stop);
-    t.strictSame(await mn1.run(vip, 'stop', { ip: address.ip }), well, stop);
+    t.strictSame(await network('stop'), success, stop);
+    t.strictSame(await mn1.run(vip, 'stop', { ip: address.ip }), success, stop);
   }
   t.strictSame(mn1.systemd.running(), []);
   t.match(mn1.log(), '/etc/exports is larger than the limit of 256 MiB');

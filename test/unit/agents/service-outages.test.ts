@@ -26,18 +26,21 @@ const programs = {
     table === 'site' ? '#key,value,comments,disable\n"master","10.0.0.1",,\n' : '#node,groups\n',
   makehosts: () => '',
 };
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 
 async function node(t: Test, more: Readonly<Record<string, string>> = {}): Promise<Machine> {
   const mn1 = machine(t, { files: { ...files, ...more }, units, programs });
-  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' }), well);
+  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' }), success);
   return mn1;
 }
 
 /** A node on which the resource has run, and is stopped now. */
 async function formerNode(t: Test, parameters: Readonly<Record<string, string>> = {}): Promise<Machine> {
   const mn1 = await node(t);
-  t.strictSame([await mn1.run(agent, 'start', parameters), await mn1.run(agent, 'stop', parameters)], [well, well]);
+  t.strictSame(
+    [await mn1.run(agent, 'start', parameters), await mn1.run(agent, 'stop', parameters)],
+    [success, success],
+  );
   return mn1;
 }
 
@@ -64,22 +67,26 @@ for (const [what, leave] of Object.entries(leftovers)) {
     rmSync(unitFile('apache2'));
     leave();
     for (const term of ['first', 'second']) {
-      t.strictSame(await mn1.run(agent, 'start', { critical: 'xcatd,http' }), well, term);
+      t.strictSame(await mn1.run(agent, 'start', { critical: 'xcatd,http' }), success, term);
       t.strictSame(mn1.systemd.running(), ['xcatd', 'chrony']);
       const reason = /^\[service-missing\] not installed on this node: package apache2 \(service http\)/;
       for (const depth of [0, 10] as const) t.match(await mn1.run(agent, 'monitor', {}, depth), { code: 190, reason });
-      t.strictSame(await mn1.run(agent, 'stop'), well);
+      t.strictSame(await mn1.run(agent, 'stop'), success);
     }
   });
 }
 
-test('a missing package is also only degraded where the parameter services names its service', async (t) => {
+test('a missing package only degrades the resource, even if the services parameter names its service', async (t) => {
   const listed = { services: 'http,ntp' };
   const mn1 = await formerNode(t, listed);
   rmSync(unitFile('apache2'));
-  t.strictSame(await mn1.run(agent, 'start', listed), well);
+  t.strictSame(await mn1.run(agent, 'start', listed), success);
   t.match(await mn1.run(agent, 'monitor', listed), { code: 190, reason: /apache2/ });
-  t.match(await mn1.run(agent, 'start', { services: 'named' }), { code: 5, reason: /bind9/ }, 'one that never ran');
+  t.match(
+    await mn1.run(agent, 'start', { services: 'named' }),
+    { code: 5, reason: /bind9/ },
+    'a service that has never run fails the start',
+  );
 });
 
 test('a missing service is reported until it runs again, and hides no failure', async (t) => {
@@ -90,17 +97,18 @@ test('a missing service is reported until it runs again, and hides no failure', 
   t.match(await mn1.run(agent, 'monitor'), { code: 190, reason: /installed after the start; restart xcat-services/ });
   mn1.systemd.end('xcatd');
   t.match(await mn1.run(agent, 'monitor'), { code: 1, reason: /^\[service-down\] xcatd/ });
-  for (const action of ['stop', 'start', 'monitor'] as const) t.strictSame(await mn1.run(agent, action), well, action);
+  for (const action of ['stop', 'start', 'monitor'] as const)
+    t.strictSame(await mn1.run(agent, action), success, action);
 });
 
 for (const givenUp of [{ except: 'http' }, { services: 'ntp' }]) {
-  test(`a service is given up by ${JSON.stringify(givenUp)}, at once and for good`, async (t) => {
+  test(`a missing service is no longer reported once ${JSON.stringify(givenUp)} has excluded it`, async (t) => {
     const mn1 = await formerNode(t);
     rmSync(unitFile('apache2'));
     await mn1.run(agent, 'start');
-    for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', givenUp, depth), well);
+    for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', givenUp, depth), success);
     for (const action of ['stop', 'start', 'monitor'] as const)
-      t.strictSame(await mn1.run(agent, action), well, action);
+      t.strictSame(await mn1.run(agent, action), success, action);
   });
 }
 
@@ -110,14 +118,14 @@ test('without xcatd installed the start fails, so that the group moves', async (
   t.match(await mn1.run(agent, 'start'), { code: 5, reason: /^\[service-absent\] .*xcat-server/ });
 });
 
-test('what an earlier release has configured is missed too, unless other hosts provide it by now', async (t) => {
+test('a service configured by an earlier release is reported as missing, unless other hosts now provide it', async (t) => {
   const mn1 = await node(t, {
     '/shared/.xcatha/luggage/service-named.json': '{"madeFor":"named /etc/bind"}',
     '/shared/.xcatha/luggage/service-dhcpd.json': '{"madeFor":"kea-dhcp4-server /etc/kea"}',
     '/shared/.xcatha/luggage/console.json': '"goconserver"',
     '/shared/.xcatha/luggage/site.json': '{"externalDns":true}',
   });
-  t.strictSame(await mn1.run(agent, 'start'), well);
+  t.strictSame(await mn1.run(agent, 'start'), success);
   t.match(await mn1.run(agent, 'monitor'), { code: 190, reason: /: packages kea-dhcp4-server, goconserver \(/ });
 });
 
@@ -128,9 +136,9 @@ test('the other DHCP server replaces a missing one only where the site table ask
     [`${luggage}/service-dhcpd.json`]: '{"madeFor":"isc-dhcp-server /etc/dhcp"}',
   });
   for (const regenerate of ['auto', 'never']) {
-    t.strictSame(await mn1.run(agent, 'start', { regenerate }), well, regenerate);
+    t.strictSame(await mn1.run(agent, 'start', { regenerate }), success, regenerate);
     t.match(await mn1.run(agent, 'monitor'), { code: 190, reason: /not installed .*package isc-dhcp-server/ });
-    t.strictSame(await mn1.run(agent, 'stop'), well);
+    t.strictSame(await mn1.run(agent, 'stop'), success);
   }
   writeFileSync(`${luggage}/site.json`, '{"dhcpBackend":"kea"}');
   await mn1.run(agent, 'start', { regenerate: 'never' });
@@ -143,7 +151,7 @@ test('after a typo in regenerate, a dead xcatd is reported as such and restarted
   await mn1.run(agent, 'start');
   mn1.systemd.end('xcatd');
   t.match(await mn1.run(agent, 'monitor', typo), { code: 1, reason: /^\[service-down\] xcatd.*regenerate="alwys"/ });
-  t.strictSame([await mn1.run(agent, 'stop', typo), await mn1.run(agent, 'start', typo)], [well, well]);
+  t.strictSame([await mn1.run(agent, 'stop', typo), await mn1.run(agent, 'start', typo)], [success, success]);
   t.match(await mn1.run(agent, 'monitor', typo), { code: 190, reason: /^\[parameter-ignored\]/ });
 });
 
@@ -155,7 +163,7 @@ for (const [valid, typo] of [
     const mn1 = await node(t);
     await mn1.run(agent, 'start', valid);
     mn1.changes();
-    t.strictSame([await mn1.run(agent, 'stop', typo), await mn1.run(agent, 'start', typo)], [well, well]);
+    t.strictSame([await mn1.run(agent, 'stop', typo), await mn1.run(agent, 'start', typo)], [success, success]);
     t.notMatch(mn1.changes().join('\n'), 'apache2');
     t.strictSame(mn1.systemd.running(), ['xcatd', 'chrony']);
   });
@@ -171,11 +179,11 @@ test('a start replaces the drop-ins of an earlier release, and the deep monitor 
   await mn1.run(agent, 'start');
   t.equal(readFileSync(dropIn('xcatd'), 'utf8'), `${ordering}[Service]\nRestart=no\n`);
   mn1.changes();
-  t.strictSame(await mn1.run(agent, 'monitor', {}, 10), well);
+  t.strictSame(await mn1.run(agent, 'monitor', {}, 10), success);
   t.equal(readFileSync(dropIn('mariadb'), 'utf8'), ordering + settings);
   t.strictSame(mn1.changes(), ['systemctl daemon-reload']);
   await mn1.run(agent, 'monitor', {}, 10);
-  t.strictSame(mn1.changes(), [], 'once');
+  t.strictSame(mn1.changes(), [], 'the drop-ins are replaced only once');
 });
 
 test('without resource-agents-deps.target, units are ordered before Pacemaker itself', async (t) => {

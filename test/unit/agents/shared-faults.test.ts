@@ -17,7 +17,7 @@ const bad = `${good}typo\n`;
 const luggage = '/shared/.xcatha/luggage';
 const acceptedFile = `${luggage}/accepted-conserver.json`;
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 const rejected = { code: 190, reason: /^\[config-rejected\] conserver is down: \/etc\/conserver\.cf:4: / };
 const denial = { code: 1, stderr: 'Error: Permission denied for request' };
 
@@ -75,7 +75,7 @@ async function node(t: Test) {
     return saveChanges();
   };
   await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' });
-  t.strictSame(await run('start'), well);
+  t.strictSame(await run('start'), success);
   writeFileSync('/proc/uptime', '3000.00 900.00\n');
   mn1.changes();
   return { mn1, world, run, restart, takeOver, edit, text };
@@ -86,14 +86,14 @@ test('a typing error keeps only its own service down, and is left alone by a res
   await edit(bad);
   mn1.systemd.end('conserver');
   t.match(await run('monitor'), rejected);
-  t.strictSame(await restart(), well);
+  t.strictSame(await restart(), success);
   t.match(await run('monitor', 10), rejected);
   t.strictSame([mn1.systemd.running(), text()], [['xcatd', 'apache2'], bad]);
   t.notOk(mn1.changes().includes('makeconservercf'));
   await edit(good);
   t.strictSame(
     [await run('monitor', 10), await run('monitor')],
-    [well, well],
+    [success, success],
     'the deep monitor starts it once repaired',
   );
   mn1.systemd.end('conserver');
@@ -122,18 +122,18 @@ test('an error that is not loaded yet is named by status and the deep monitor', 
   t.match(await run('monitor', 10), { code: 190, reason });
 });
 
-test('a takeover serves what the server last started on, and keeps the edit', async (t) => {
+test('a takeover replaces an invalid configuration with the last one that started, and keeps a copy of the edit', async (t) => {
   const { mn1, run, takeOver, edit, text } = await node(t);
   await edit(`${good}# later\n`);
   mn1.systemd.kill(process.pid);
   await afterUnitStart('conserver');
   mn1.systemd.begin('agent', process.pid);
   await edit(bad);
-  t.strictSame(await takeOver(), well);
+  t.strictSame(await takeOver(), success);
   const [, kept] = /^\[config-replaced\] .* kept in (\S+);/.exec((await run('monitor', 10)).reason) ?? [];
   t.strictSame([text(), mn1.files()[kept + file]], [`${good}# later\n`, bad]);
   await edit(good);
-  t.strictSame(await run('monitor', 10), well);
+  t.strictSame(await run('monitor', 10), success);
 });
 
 test('the notice of a kept edit ends when the copy is deleted', async (t) => {
@@ -142,7 +142,7 @@ test('the notice of a kept edit ends when the copy is deleted', async (t) => {
   await takeOver();
   t.match(await run('monitor', 10), { code: 190 });
   rmSync('/shared/.xcatha/kept', { recursive: true });
-  t.strictSame(await run('monitor', 10), well);
+  t.strictSame(await run('monitor', 10), success);
 });
 
 test('a takeover on a broken host fails, and puts a valid edit back', async (t) => {
@@ -158,7 +158,7 @@ test('after an upgrade, a rejected file without an accepted copy is not regenera
   const { mn1, run, restart, edit } = await node(t);
   rmSync(acceptedFile);
   await edit(bad);
-  t.strictSame(await restart(), well);
+  t.strictSame(await restart(), success);
   t.match(await run('monitor', 10), rejected);
   t.notOk(mn1.changes().includes('makeconservercf') || existsSync(acceptedFile));
   await edit(good);
@@ -171,11 +171,11 @@ test('a start that fails for no known reason fails over once, and again after th
   world.isHostBroken = true;
   for (const turn of ['first', 'second']) t.match(await restart(), { code: 1 }, `${turn} failure on one node`);
   writeFileSync(`${luggage}/failed-conserver.json`, '["mn2"]');
-  t.strictSame(await restart(), well);
+  t.strictSame(await restart(), success);
   const reason = /^\[fails-everywhere\] conserver failed on mn2 and mn1/;
   for (const depth of [0, 10] as const) t.match(await run('monitor', depth), { code: 190, reason });
   world.isHostBroken = false;
-  t.strictSame(await run('monitor', 10), well);
+  t.strictSame(await run('monitor', 10), success);
   mn1.systemd.end('conserver');
   t.match(await run('monitor'), { code: 1 });
 });
@@ -183,7 +183,7 @@ test('a start that fails for no known reason fails over once, and again after th
 test("xcatd's denial is degraded if the policy table explains it, and a failure if not", async (t) => {
   const { world, run, restart } = await node(t);
   Object.assign(world, { lsxcatd: denial, rule: 'deny' });
-  t.strictSame(await restart(), well);
+  t.strictSame(await restart(), success);
   t.match(await run('monitor', 10), { code: 190, reason: /^\[policy-denies\] rule 1 / });
   world.rule = 'allow';
   t.match(await run('monitor', 10), { code: 1, reason: /^\[xcatd-denies\]/ });
@@ -194,7 +194,7 @@ test('bad certificates fail over once, and then xcatd keeps running', async (t) 
   world.lsxcatd = { code: 255 };
   t.match(await restart(), { code: 1, reason: /^\[xcatd-certificates\]/ });
   writeFileSync(`${luggage}/failed-xcatd.json`, '["mn2"]');
-  t.strictSame(await restart(), well);
+  t.strictSame(await restart(), success);
   t.match(await run('monitor', 10), { code: 190, reason: /^\[fails-everywhere\] .*different authorities/ });
 });
 
@@ -204,7 +204,7 @@ test('a certificate that is missing on the shared directory is named, and causes
   writeFileSync('/shared/root/.xcat/ca.pem', '');
   world.lsxcatd = { ...denial, stdout: 'Warning: the client certificates under /root/.xcat/ are not setup' };
   t.match(await run('monitor', 10), { code: 190, reason: /^\[certificate-missing\] \S+client-cred\.pem/ });
-  t.strictSame(await restart(), well);
+  t.strictSame(await restart(), success);
 });
 
 test('a unit that was stopped by hand is started by the deep monitor, and fails if it does not start', async (t) => {
@@ -218,7 +218,7 @@ test('a unit that was stopped by hand is started by the deep monitor, and fails 
   }
 });
 
-test('ports in the site table that the servers do not use yet are no failure', async (t) => {
+test('a port in the site table that its server does not use yet only degrades the resource', async (t) => {
   const { world, run } = await node(t);
   const [installMonitor] = findProcesses((words) => words === 'xcatd: install monitor');
   symlinkSync('socket:[3002]', `/proc/${installMonitor}/fd/3`);

@@ -7,7 +7,7 @@ import { xcatdTitles } from '../../../lib/services/xcatd/service';
 import { clientEnvironment, siteOf } from '../../../lib/xcat/client';
 import { machine } from './machine';
 
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 const savedSite = '/shared/.xcatha/luggage/site.json';
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: ['/etc/xcat'] };
 
@@ -33,16 +33,16 @@ async function node(t: Test, settings: Record<string, string>) {
     },
   });
   mn1.systemd.systemctl(['start', 'grafana'], '');
-  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' }), well);
+  t.strictSame(await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' }), success);
   return mn1;
 }
 
 test('xcatd starts on the ports of the site table, and its clients are sent there', async (t) => {
   const mn1 = await node(t, {});
   t.strictSame(clientEnvironment(), {});
-  t.strictSame(await mn1.run(agent, 'start'), well);
+  t.strictSame(await mn1.run(agent, 'start'), success);
   t.strictSame(clientEnvironment(), { XCATHOST: 'localhost:4001' });
-  t.strictSame(await mn1.run(agent, 'monitor', {}, 10), well);
+  t.strictSame(await mn1.run(agent, 'monitor', {}, 10), success);
 });
 
 test('a setting that changes is saved for the next node, once', async (t) => {
@@ -51,7 +51,7 @@ test('a setting that changes is saved for the next node, once', async (t) => {
   await mn1.run(agent, 'start');
   const savesAfterMonitor = async () => {
     mn1.changes();
-    t.strictSame(await mn1.run(agent, 'monitor', {}, 10), well);
+    t.strictSame(await mn1.run(agent, 'monitor', {}, 10), success);
     return mn1.changes().includes('systemctl start --no-block xcatha-carry.service');
   };
   t.notOk(await savesAfterMonitor());
@@ -68,7 +68,7 @@ test("root's key is looked up below site.installdir", async (t) => {
   writeFileSync('/root/.ssh/id_rsa', 'private');
   for (const file of ['/root/.ssh/id_rsa.pub', '/srv/install/postscripts/_ssh/authorized_keys'])
     writeFileSync(file, 'ssh-rsa KEY root\n');
-  t.strictSame(await mn1.run(agent, 'start'), well);
+  t.strictSame(await mn1.run(agent, 'start'), success);
   t.match(mn1.files()['/shared/.xcatha/luggage/root-keys.json'], 'KEY');
 });
 

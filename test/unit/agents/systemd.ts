@@ -11,10 +11,10 @@ export interface Unit {
 
 export type Units = Readonly<Record<string, Unit>>;
 
-/** Above the kernel's highest number: no process of the real machine can be meant. */
+/** Above the kernel's maximum pid, so that it cannot match a real process. */
 const firstPid = 5_000_000;
 
-/** systemd on a made machine whose files are below `root`: what it runs shows in /proc and /sys, as the kernel shows it. */
+/** Simulates systemd below `root`. Running units appear in /proc and /sys in the kernel's format. */
 export class Systemd {
   private lastPid = firstPid;
 
@@ -60,7 +60,7 @@ export class Systemd {
     this.noteListeners();
   }
 
-  /** Shows a process in /proc (proc(5)): its state, its parent, and its start in ticks after boot; a socket for each port. */
+  /** Adds a process to /proc (proc(5)) with its state, parent, start time in ticks after boot, and a socket for each port. */
   begin(words: string, pid: number, ports: readonly number[] = []): number {
     const directory = join(this.root, 'proc', String(pid));
     const stat = `${pid} (program) S 1 ${'0 '.repeat(17)}${200_000 + Math.max(0, pid - firstPid)} 0`;

@@ -217,10 +217,10 @@ test('the start that finds proof withdraws the request, so that the node is not 
 });
 
 test('without fencing a silent owner is replaced, unless it says that its storage hangs', async (t) => {
-  await t.test('silent', async (t) => {
+  await t.test('the owner reports nothing', async (t) => {
     t.match(await takeOver(t, { hasFencing: false }), { code: 0, requested: false, owner: 'mn1' });
   });
-  await t.test('hanging', async (t) => {
+  await t.test('the owner reports hung storage', async (t) => {
     const peer = { hasFencing: false, attributes: { 'xcatha-pending-writes': '1' } };
     t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\]/, requested: false, owner: 'mn2' });
   });
@@ -261,7 +261,7 @@ test('a stop releases the directory that was attached, whatever the parameter sa
   t.match(JSON.parse(readFileSync(record, 'utf8')), { state: 'released' });
 });
 
-/** What a node has last told the cluster, after it has held the data from uptime 100 to 200 and `then` has happened. */
+/** Returns a node's last flush report, after it has held the data from uptime 100 to 200 and `then` has run. */
 async function reportAfter(t: Test, then: (node: Machine) => unknown, beforeStop = () => {}): Promise<string> {
   let report = 'this-boot/0';
   await t.test('the former owner', async (t) => {
@@ -290,15 +290,15 @@ function takeOverStale(t: Test, report: string) {
 const unfenced = { code: 0, requested: false, owner: 'mn1' };
 const probe = (node: Machine) => node.run(agent, 'monitor', { ...parameters, CRM_meta_interval: '0' });
 
-test('a stale record has no node fenced that has stopped cleanly', async (t) => {
+test('a stale owner record causes no fencing of a node that has stopped cleanly', async (t) => {
   t.match(await takeOverStale(t, await reportAfter(t, () => {})), unfenced);
 });
 
-test('nor after Pacemaker has been restarted there', async (t) => {
+test('a stale owner record causes no fencing of a node that has stopped cleanly and restarted Pacemaker', async (t) => {
   t.match(await takeOverStale(t, await reportAfter(t, probe)), unfenced);
 });
 
-test('nor one that has found another stale record at its stop', async (t) => {
+test('a stale owner record causes no fencing of a node that found another stale record at its stop', async (t) => {
   const putBack = () => writeFileSync(record, JSON.stringify(held));
   t.match(await takeOverStale(t, await reportAfter(t, () => flushPendingWrites('/shared', 'mn1'), putBack)), unfenced);
 });

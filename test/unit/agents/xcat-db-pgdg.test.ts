@@ -8,7 +8,7 @@ import { databaseContext } from '../../../lib/site/local-services';
 import { type Machine, machine } from './machine';
 
 const parameters = { database: 'postgresql' };
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 
 /** A data directory: when its server last wrote its control file, and what else it has. */
 type Data = { written: number; settings?: string; crashed?: boolean };
@@ -62,8 +62,8 @@ const choices: Record<string, [installed: string[], data: Record<string, Data>, 
   'the only version': [['15'], { 15: { written: 1 } }, 'postgresql-15'],
   'a version with a minor number': [['9.6'], { 9.6: { written: 1 } }, 'postgresql-9.6'],
   'the version that has data, not the newest': [['13', '16'], { 13: { written: 1 } }, 'postgresql-13'],
-  'after an upgrade, the new version': [['13', '16'], { 13: { written: 1 }, 16: { written: 2 } }, 'postgresql-16'],
-  'after an upgrade was abandoned, the old one': [
+  'the new version after an upgrade': [['13', '16'], { 13: { written: 1 }, 16: { written: 2 } }, 'postgresql-16'],
+  'the old version after an abandoned upgrade': [
     ['13', '16'],
     { 13: { written: 3, crashed: true }, 16: { written: 2 } },
     'postgresql-13',
@@ -78,10 +78,10 @@ const choices: Record<string, [installed: string[], data: Record<string, Data>, 
 for (const [title, [installed, data, unit]] of Object.entries(choices)) {
   test(`start runs ${title}`, async (t) => {
     const mn1 = node(t, installed, data);
-    t.strictSame(await mn1.run(agent, 'start', parameters), well);
+    t.strictSame(await mn1.run(agent, 'start', parameters), success);
     t.strictSame(mn1.systemd.running(), [unit]);
-    t.strictSame(await mn1.run(agent, 'monitor', parameters), well);
-    t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+    t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
+    t.strictSame(await mn1.run(agent, 'stop', parameters), success);
     t.strictSame(mn1.systemd.running(), []);
   });
 }
@@ -92,17 +92,17 @@ test('a node that lacks the version of the current data does not start on older 
   t.strictSame(mn1.systemd.running(), []);
 });
 
-test('a crash beside a trial upgrade is for the administrator to decide', async (t) => {
+test('start requires the unit parameter if the old version has crashed and a newer one also has data', async (t) => {
   const mn1 = node(t, ['13', '16'], { 13: { written: 1, crashed: true }, 16: { written: 2 } });
   t.match(await mn1.run(agent, 'start', parameters), {
     code: 1,
     reason: /unit of xcat-db to postgresql-13 or postgresql-16/,
   });
-  t.strictSame(await mn1.run(agent, 'start', { ...parameters, unit: 'postgresql-13' }), well);
+  t.strictSame(await mn1.run(agent, 'start', { ...parameters, unit: 'postgresql-13' }), success);
   t.strictSame(mn1.systemd.running(), ['postgresql-13']);
 });
 
-test('a passive node judges by the shared data', async (t) => {
+test('a passive node determines the PostgreSQL version from the shared data', async (t) => {
   node(t, ['13', '16'], { 13: { written: 1 } }, '/shared');
   t.strictSame(postgresqlProvision.missing('10.0.0.100'), []);
   t.strictSame(postgresql.bootUnits(), ['postgresql-16', 'postgresql-13']);

@@ -8,7 +8,7 @@ const files = {
   '/var/lib/mysql/mysql/user.frm': '',
 };
 const parameters = { database: 'mariadb' };
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 
 const [stopped, started] = ['systemctl stop mariadb.service', 'systemctl start mariadb.service'];
 /** Database servers that the site runs itself. */
@@ -33,26 +33,26 @@ function node(t: Test, processes = ['/usr/sbin/mariadbd']): Machine {
   return mn1;
 }
 
-test('the server belongs to the cluster before it is started, and to systemd after it was stopped', async (t) => {
+test('start puts the database unit under cluster control, and stop returns it to systemd', async (t) => {
   const mn1 = node(t);
   t.strictSame(await mn1.run(agent, 'monitor', parameters), { code: 7, reason: '' });
 
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.strictSame(mn1.changes(), [reloaded, stopped, started]);
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
-  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), well);
-  t.strictSame(mn1.changes(), [], 'one that answers is left alone');
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), success);
+  t.strictSame(mn1.changes(), [], 'a responding server is not restarted');
 
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame([mn1.changes(), mn1.systemd.running(), mn1.files()], [[stopped, reloaded], [], files]);
   t.notMatch(mn1.log(), 'secret');
 });
 
-test('a server that ends at once: the start says so, and the stop leaves nothing', async (t) => {
+test('start fails if the server exits at once, and stop cleans up', async (t) => {
   const mn1 = node(t, []);
   t.match(await mn1.run(agent, 'start', parameters), { code: 1, reason: /^\[db-down\].*ended after its start/ });
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame(mn1.files(), files);
 });
 
@@ -68,9 +68,9 @@ for (const wrong of wrongParameters) {
   test(`stop with ${JSON.stringify(wrong)} ends the server that was started, and no other`, async (t) => {
     const mn1 = node(t);
     for (const unit of siteUnits) mn1.systemd.systemctl(['start', unit], '');
-    t.strictSame(await mn1.run(agent, 'start', parameters), well);
+    t.strictSame(await mn1.run(agent, 'start', parameters), success);
     t.strictSame(mn1.systemd.running(), ['mariadb', ...siteUnits]);
-    t.strictSame(await mn1.run(agent, 'stop', wrong), well);
+    t.strictSame(await mn1.run(agent, 'stop', wrong), success);
     t.strictSame(mn1.systemd.running(), siteUnits);
     t.strictSame(await mn1.run(agent, 'monitor', parameters), { code: 7, reason: '' });
   });
@@ -79,14 +79,14 @@ for (const wrong of wrongParameters) {
 test("stop leaves the site's own server running if the resource did not start it", async (t) => {
   const mn1 = node(t);
   mn1.systemd.systemctl(['start', 'mariadb'], '');
-  for (const given of [parameters, ...wrongParameters]) t.strictSame(await mn1.run(agent, 'stop', given), well);
+  for (const given of [parameters, ...wrongParameters]) t.strictSame(await mn1.run(agent, 'stop', given), success);
   t.strictSame([mn1.changes(), mn1.systemd.running()], [[], ['mariadb']]);
 });
 
 test('monitor watches the server that was started, whatever the parameter says now', async (t) => {
   const mn1 = node(t);
   await mn1.run(agent, 'start', parameters);
-  t.strictSame(await mn1.run(agent, 'monitor', { database: 'sqlite' }), well);
+  t.strictSame(await mn1.run(agent, 'monitor', { database: 'sqlite' }), success);
   mn1.systemd.end('mariadb');
   t.match(await mn1.run(agent, 'monitor', { database: 'sqlite' }), { code: 1, reason: /^\[db-down\] MariaDB/ });
 });
@@ -96,11 +96,11 @@ test('a start for another engine stops the server of the earlier start', async (
   await mn1.run(agent, 'start', parameters);
   writeFileSync('/etc/xcat/cfgloc', '');
   for (const table of ['site', 'policy', 'nodelist']) writeFileSync(`/etc/xcat/${table}.sqlite`, '');
-  t.strictSame(await mn1.run(agent, 'start', { database: 'sqlite' }), well);
+  t.strictSame(await mn1.run(agent, 'start', { database: 'sqlite' }), success);
   t.strictSame(mn1.systemd.running(), []);
 });
 
-test('where xCAT is configured for another engine nothing is touched', async (t) => {
+test('start fails and changes nothing if xCAT is configured for another engine', async (t) => {
   const mn1 = node(t);
   t.match(await mn1.run(agent, 'start'), { code: 1, reason: /^\[database-mismatch\].*mysql.*sqlite/ });
   t.strictSame(mn1.changes(), []);

@@ -53,7 +53,7 @@ const programs = {
   mkdir: () => '',
   cp: () => '',
 };
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 
 const data = { directory: '/shared', links: '/etc/xcat' };
 const [web, trigger] = ['apache2.service', 'xcatha-carry.path'];
@@ -61,13 +61,13 @@ const [web, trigger] = ['apache2.service', 'xcatha-carry.path'];
 /** A node that has the data. */
 async function node(t: Test): Promise<Machine> {
   const mn1 = machine(t, { files, units, programs });
-  t.strictSame(await mn1.run(sharedData, 'start', data), well);
+  t.strictSame(await mn1.run(sharedData, 'start', data), success);
   mn1.changes();
   return mn1;
 }
 
-/** What was done with units and by xCAT, in its order; the web server apart, which starts and stops beside xcatd. */
-function work(mn1: Machine): { chain: string[]; web: string[] } {
+/** The systemctl and xCAT commands in order. Those for the web server are listed separately, since they run in parallel. */
+function commandsRun(mn1: Machine): { chain: string[]; web: string[] } {
   const all = mn1.changes().filter((change) => /^(systemctl|make)/.test(change));
   return { chain: all.filter((change) => !change.includes(web)), web: all.filter((change) => change.includes(web)) };
 }
@@ -76,27 +76,27 @@ function outsideRecords(all: Readonly<Record<string, string>>): Record<string, s
   return Object.fromEntries(Object.entries(all).filter(([path]) => !path.startsWith('/shared/.xcatha/')));
 }
 
-test('xcatd, then the names, then what needs both; what xCAT has made once it does not make again', async (t) => {
+test('start runs xcatd, then makehosts, then the dependent services, and generates each configuration only once', async (t) => {
   const mn1 = await node(t);
   t.strictSame(await mn1.run(agent, 'monitor'), { code: 7, reason: '' });
 
-  t.strictSame(await mn1.run(agent, 'start'), well);
+  t.strictSame(await mn1.run(agent, 'start'), success);
   const made = ['makehosts', `systemctl start ${trigger}`, 'makeconservercf', 'systemctl start conserver.service'];
-  t.strictSame(work(mn1), {
+  t.strictSame(commandsRun(mn1), {
     chain: ['systemctl daemon-reload', 'systemctl start xcatd.service', ...made],
     web: [`systemctl start ${web}`],
   });
   t.strictSame(mn1.systemd.running(), Object.keys(units));
   t.match(mn1.files()['/etc/hosts'], nodeLine);
 
-  t.strictSame(await mn1.run(agent, 'start'), well);
+  t.strictSame(await mn1.run(agent, 'start'), success);
   const again = ['systemctl start xcatd.service', `systemctl start ${trigger}`];
-  t.strictSame(work(mn1), { chain: again, web: [] }, 'both run already');
-  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', {}, depth), well);
+  t.strictSame(commandsRun(mn1), { chain: again, web: [] }, 'both run already');
+  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', {}, depth), success);
   t.strictSame(mn1.changes(), []);
 
-  t.strictSame(await mn1.run(agent, 'stop'), well);
-  t.strictSame(work(mn1), {
+  t.strictSame(await mn1.run(agent, 'stop'), success);
+  t.strictSame(commandsRun(mn1), {
     chain: [
       `systemctl stop ${trigger} xcatha-carry.service`,
       ...['systemctl stop conserver.service', 'systemctl stop xcatd.service'],
@@ -105,11 +105,11 @@ test('xcatd, then the names, then what needs both; what xCAT has made once it do
   });
   t.strictSame([mn1.systemd.running(), mn1.files()['/etc/hosts']], [[], files['/etc/hosts']]);
 
-  t.strictSame(await mn1.run(agent, 'start'), well);
+  t.strictSame(await mn1.run(agent, 'start'), success);
   const next = ['xcatd.service', 'conserver.service', trigger].map((unit) => `systemctl start ${unit}`);
-  t.strictSame(work(mn1).chain, next, 'the next time nothing is made');
+  t.strictSame(commandsRun(mn1).chain, next, 'the next start generates nothing');
   t.match(mn1.files()['/etc/hosts'], nodeLine.trim(), 'the names come from the shared directory');
-  t.strictSame([await mn1.run(agent, 'stop'), await mn1.run(sharedData, 'stop', data)], [well, well]);
+  t.strictSame([await mn1.run(agent, 'stop'), await mn1.run(sharedData, 'stop', data)], [success, success]);
   t.strictSame(outsideRecords(mn1.files()), outsideRecords(files), "this node's own files are as they were");
 });
 
@@ -129,14 +129,14 @@ test('the state keeps the keys of earlier releases, which may have started the r
   });
 });
 
-test('without xcatd the start fails after all its tries; the stop ends what it has started', async (t) => {
+test('start fails after all retries if xcatd does not start, and stop ends the other services', async (t) => {
   const mn1 = await node(t);
   const start = 'systemctl start xcatd.service';
   mn1.refuse(start);
   t.match(await mn1.run(agent, 'start', { retries: '3' }), { code: 1, reason: /^\[unit-start\] unit xcatd/ });
-  t.equal(work(mn1).chain.filter((change) => change === start).length, 3);
+  t.equal(commandsRun(mn1).chain.filter((change) => change === start).length, 3);
   t.strictSame(mn1.systemd.running(), ['apache2']);
-  t.strictSame([await mn1.run(agent, 'stop'), mn1.systemd.running()], [well, []]);
+  t.strictSame([await mn1.run(agent, 'stop'), mn1.systemd.running()], [success, []]);
 });
 
 test('the deep monitor gives a running web server the settings of this release', async (t) => {
@@ -146,7 +146,7 @@ test('the deep monitor gives a running web server the settings of this release',
   const current = readFileSync(file, 'utf8');
   t.match(current, 'ExecStop=\nKillSignal=SIGTERM\n');
   writeFileSync(file, current.replace('ExecStop=\nKillSignal=SIGTERM\n', ''));
-  t.strictSame(await mn1.run(agent, 'monitor', {}, 10), well);
+  t.strictSame(await mn1.run(agent, 'monitor', {}, 10), success);
   t.equal(readFileSync(file, 'utf8'), current);
 });
 
@@ -155,12 +155,12 @@ test('a unit that an xCAT command has enabled is disabled by the deep monitor, o
   await mn1.run(agent, 'start');
   for (const action of ['monitor', 'stop'] as const) {
     mn1.systemd.systemctl(['enable', 'conserver'], '');
-    t.strictSame(await mn1.run(agent, action, {}, 10), well);
+    t.strictSame(await mn1.run(agent, action, {}, 10), success);
     t.match(mn1.systemd.systemctl(['is-enabled', 'conserver'], ''), { stdout: 'disabled' }, action);
   }
 });
 
-test('until then check reports it only if nothing would disable it after a crash', async (t) => {
+test('check reports an enabled unit only if nothing would disable it after a crash', async (t) => {
   const good = await goodLook();
   const mn1 = await node(t);
   const state = async (enabled: boolean) => {
@@ -176,7 +176,7 @@ test('until then check reports it only if nothing would disable it after a crash
   t.equal(await state(true), 'problem', 'no resource runs this unit');
 });
 
-test('a service that is lost: a failure where it is critical, else only a note', async (t) => {
+test('a dead service fails the monitor if it is critical, and degrades it otherwise', async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   mn1.systemd.end('apache2');
@@ -186,7 +186,7 @@ test('a service that is lost: a failure where it is critical, else only a note',
   t.match(await mn1.run(agent, 'monitor'), { code: 1, reason: /^\[service-down\].*xcatd/ });
 });
 
-test('the reason of a critical service that has ended quotes its journal', async (t) => {
+test('the exit reason for a dead critical service quotes its journal', async (t) => {
   const entry = { MESSAGE: 'AH00526: Syntax error on line 3', PRIORITY: '3', _PID: '77' };
   const mn1 = machine(t, { files, units, programs: { ...programs, journalctl: () => JSON.stringify(entry) } });
   await mn1.run(sharedData, 'start', data);
@@ -198,20 +198,20 @@ test('the reason of a critical service that has ended quotes its journal', async
   });
 });
 
-test("a node's address that has changed since this node's own makehosts is the new one; a stop gives the file back", async (t) => {
+test('start replaces outdated node addresses in /etc/hosts, and stop restores the file', async (t) => {
   const former = `127.0.0.1 localhost\n${nodeLine}10.0.0.12 gone gone.cluster \n10.0.0.9 printer\n`;
   const saved = JSON.stringify(['10.0.0.21 node1 node1.cluster ']);
   const here = { ...files, '/etc/hosts': former, '/shared/.xcatha/luggage/hosts.json': saved };
   const mn1 = machine(t, { files: here, units, programs });
   await mn1.run(sharedData, 'start', data);
-  t.strictSame(await mn1.run(agent, 'start'), well);
+  t.strictSame(await mn1.run(agent, 'start'), success);
   const entries = readFileSync('/etc/hosts', 'utf8').match(/^[0-9].*$/gm);
   t.strictSame(entries, ['10.0.0.21 node1 node1.cluster ', '127.0.0.1 localhost', '10.0.0.9 printer']);
-  t.strictSame(await mn1.run(agent, 'stop'), well);
+  t.strictSame(await mn1.run(agent, 'stop'), success);
   t.equal(readFileSync('/etc/hosts', 'utf8'), former);
 });
 
-test('the whole group comes, stays and goes, and the node is what it was', async (t) => {
+test('starting, monitoring and stopping the whole group leaves the node unchanged', async (t) => {
   const mn1 = machine(t, { files, units, programs });
   const address = { ip: '10.0.0.100', hostname: 'mn' };
   const start = async () => [
@@ -233,7 +233,7 @@ test('the whole group comes, stays and goes, and the node is what it was', async
     await mn1.run(vip, 'stop', address),
   ];
   for (const term of ['first', 'second']) {
-    for (const step of [start, monitor, stop]) t.strictSame(await step(), [well, well, well, well], term);
+    for (const step of [start, monitor, stop]) t.strictSame(await step(), [success, success, success, success], term);
     t.strictSame(outsideRecords(mn1.files()), outsideRecords(files), term);
     t.strictSame(mn1.systemd.running(), []);
   }
@@ -242,7 +242,7 @@ test('the whole group comes, stays and goes, and the node is what it was', async
 const savedHosts = (mn1: Machine) => mn1.files()['/shared/.xcatha/luggage/hosts.json'];
 const laterLine = '10.0.0.12 node2 node2.cluster ';
 
-test('xcatd starts with the module that flushes, which is gone after the stop', async (t) => {
+test('the flush hook is installed before xcatd starts, and removed by the stop', async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   const order = mn1.changes().filter((change) => change.includes(flushHookFile) || change.endsWith('xcatd.service'));
@@ -271,12 +271,12 @@ test("a command's result is saved before the command returns, or it fails", asyn
   t.strictSame([await save(), said], [1, ['refused']]);
 });
 
-test('an /etc/hosts that makehosts has just emptied replaces neither the saved names nor the own ones', async (t) => {
+test("an /etc/hosts that makehosts has just emptied overwrites neither the saved entries nor the host's own", async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   writeFileSync('/etc/hosts', '');
   t.equal(await saveCommandResult(t.fail), 0);
-  t.strictSame(await mn1.run(agent, 'stop'), well);
+  t.strictSame(await mn1.run(agent, 'stop'), success);
   t.match(savedHosts(mn1), nodeLine.trim());
   t.equal(mn1.files()['/etc/hosts'], files['/etc/hosts']);
 });
@@ -289,20 +289,20 @@ test("a stop that is repeated after a kill does not save the node's own names", 
   await mn1.run(agent, 'stop');
   restore();
   t.equal(mn1.files()['/etc/hosts'], files['/etc/hosts']);
-  t.strictSame(await mn1.run(agent, 'stop'), well);
+  t.strictSame(await mn1.run(agent, 'stop'), success);
   t.match(savedHosts(mn1), nodeLine.trim());
 });
 
-test('a stop asks twice for the end of the path unit', async (t) => {
+test('stop retries once if the path unit does not stop', async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   const stop = `systemctl stop ${trigger} xcatha-carry.service`;
   mn1.refuse(stop);
-  t.strictSame(await mn1.run(agent, 'stop'), well);
+  t.strictSame(await mn1.run(agent, 'stop'), success);
   t.equal(mn1.changes().filter((change) => change === stop).length, 2);
 });
 
-test("failed starts do not cost the console server's configuration", async (t) => {
+test("failed starts do not regenerate the console server's configuration", async (t) => {
   const mn1 = await node(t);
   for (const action of ['start', 'stop'] as const) await mn1.run(agent, action);
   mn1.changes();
@@ -313,12 +313,12 @@ test("failed starts do not cost the console server's configuration", async (t) =
   t.strictSame(attempts, Array(5).fill(start));
 });
 
-test('a makehosts that ends while xcatd is stopping is saved', async (t) => {
+test('the result of a makehosts that finishes while xcatd is stopping is saved', async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   const stopping = mn1.run(agent, 'stop');
   while (running.resources().length > 0) await new Promise(setImmediate);
   appendFileSync('/etc/hosts', `${laterLine}\n`);
-  t.strictSame(await stopping, well);
+  t.strictSame(await stopping, success);
   t.match(savedHosts(mn1), laterLine);
 });

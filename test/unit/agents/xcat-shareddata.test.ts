@@ -16,7 +16,7 @@ const files = {
   '/root/.xcat/client-cred.pem': 'own',
 };
 const parameters = { directory: '/shared' };
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 
 const claim = ['write /shared/.xcatha/owner.alive.mn1', 'write /shared/.xcatha/owner.json'];
 const release = 'write /shared/.xcatha/owner.json';
@@ -35,7 +35,7 @@ const detached = [
   'remove /install',
 ];
 
-/** All files but the records of the owner, and what that one says of itself. */
+/** All files except the owner record and the owner's status files. */
 function dataOf(node: Machine) {
   const all = Object.entries(node.files());
   return Object.fromEntries(all.filter(([path]) => !path.startsWith('/shared/.xcatha/owner.')));
@@ -50,33 +50,33 @@ test('the data has an owner before the first path is attached, and until the las
   const mn1 = machine(t, { files });
   t.strictSame(await mn1.run(agent, 'monitor', parameters), { code: 7, reason: '' });
 
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.strictSame(mn1.changes(), [...claim, ...attached]);
   t.match(mn1.files(), { '/etc/xcat': '-> /shared/etc/xcat', '/etc/xcat.xcatha-local/site.sqlite': 'own' });
   t.strictSame(ownerIn(mn1), ['mn1', 'held']);
 
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.strictSame(mn1.changes(), claim, 'a second start touches no path');
-  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), well);
+  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), success);
   t.strictSame(mn1.changes(), []);
 
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame(mn1.changes(), [...detached, release]);
   t.strictSame(dataOf(mn1), files);
   t.strictSame(ownerIn(mn1), ['mn1', 'released']);
 });
 
-test('all paths are attached, or none', async (t) => {
+test('if one path cannot be attached, start detaches the others', async (t) => {
   const mn1 = machine(t, { files });
   mn1.refuse('link /tftpboot to /shared/tftpboot');
   t.match(await mn1.run(agent, 'start', parameters), { code: 1, reason: /EIO.*\/tftpboot/ });
   t.strictSame(mn1.changes(), [...claim, ...attached, ...detached.slice(1)]);
   t.strictSame(dataOf(mn1), files);
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well, 'which the cluster does next');
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success, 'the recovery stop succeeds');
   t.strictSame([mn1.changes(), ownerIn(mn1)], [[release], ['mn1', 'released']]);
 });
 
-test('data of another node is left alone', async (t) => {
+test('start fails and changes nothing if another node owns the data', async (t) => {
   const owner = { node: 'mn2', boot: 'other', byCluster: true, claim: 'c', state: 'held' };
   const mn1 = machine(t, { files: { ...files, '/shared/.xcatha/owner.json': JSON.stringify(owner) } });
   t.match(await mn1.run(agent, 'start', { ...parameters, owner_timeout: '10m' }), {
@@ -86,7 +86,7 @@ test('data of another node is left alone', async (t) => {
   t.strictSame([mn1.changes(), dataOf(mn1), ownerIn(mn1)], [[], files, ['mn2', 'held']]);
 });
 
-test('only the set-up that makes a data set can start it before it is finished', async (t) => {
+test('an unfinished data set can be started only by the set-up that is creating it', async (t) => {
   const unfinishedOn = (t: Test, node: string) => {
     const unfinished = JSON.stringify({ ...manifest, unfinishedOn: node });
     return machine(t, { files: { ...files, '/shared/.xcatha/manifest.json': unfinished } });
@@ -105,7 +105,7 @@ test('only the set-up that makes a data set can start it before it is finished',
     t.equal(await onTrial(agent, 'start', parameters), 0);
     const probe = { ...parameters, CRM_meta_interval: '0' };
     t.match(await mn1.run(agent, 'monitor', probe), refusal('mn1'), 'Pacemaker does not adopt it either');
-    t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+    t.strictSame(await mn1.run(agent, 'stop', parameters), success);
     t.strictSame(await mn1.run(agent, 'monitor', probe), { code: 7, reason: '' });
   });
 });
@@ -120,11 +120,11 @@ test('a path that was added by hand and never copied stays local, and xCAT runs'
     [{ shares: '/var/lib' }, '/var/lib'],
   ] as const) {
     const given = { ...parameters, ...added };
-    t.strictSame(await mn1.run(agent, 'start', given), well);
+    t.strictSame(await mn1.run(agent, 'start', given), success);
     t.strictSame(mn1.changes(), [...claim, ...attached]);
     const reason = new RegExp(`^\\[path-not-shared\\] ${path} .* --share ${path}$`);
     for (const depth of [0, 10] as const) t.match(await mn1.run(agent, 'monitor', given, depth), { code: 190, reason });
-    t.strictSame(await mn1.run(agent, 'stop', given), well);
+    t.strictSame(await mn1.run(agent, 'stop', given), success);
     t.strictSame(mn1.changes(), [...detached, release]);
   }
 });
@@ -132,9 +132,9 @@ test('a path that was added by hand and never copied stays local, and xCAT runs'
 test('a path that was copied and added by hand is entered in the manifest, and is required from then on', async (t) => {
   const mn1 = machine(t, { files: { ...files, '/shared/srv/site/state': 'shared' } });
   const given = { ...parameters, links: `${standardLinks} /srv/site` };
-  t.strictSame(await mn1.run(agent, 'start', given), well);
+  t.strictSame(await mn1.run(agent, 'start', given), success);
   t.strictSame(JSON.parse(mn1.files()['/shared/.xcatha/manifest.json'] ?? '').paths, ['/srv/site']);
-  t.strictSame(await mn1.run(agent, 'stop', given), well);
+  t.strictSame(await mn1.run(agent, 'stop', given), success);
   fs.rmSync('/shared/srv/site', { recursive: true });
   t.match(await mn1.run(agent, 'start', given), { code: 1, reason: /^\[data-missing\] .*\/shared\/srv\/site$/ });
 });

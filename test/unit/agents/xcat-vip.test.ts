@@ -13,54 +13,54 @@ const files = {
   '/etc/nsswitch.conf': 'hosts: dns files\n',
 };
 const parameters = { ip: '10.0.0.100' };
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 
 const addition = 'ip address add 10.0.0.100/24 broadcast + dev eth0 label eth0:0';
 const announcement = 'xcatha internal announce 10.0.0.100 24 eth0 5 200';
 const removal = 'ip address delete 10.0.0.100/24 dev eth0';
 
-test('the address first and then the names; back in the opposite order, and all is as it was', async (t) => {
+test('start adds the address and then configures names; stop undoes both in reverse order', async (t) => {
   const mn1 = machine(t, { files });
   const before = mn1.files();
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 7, reason: /^\[vip-gone\]/ });
 
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   const names = ['write /etc/resolv.conf', 'write /etc/nsswitch.conf', 'hostname mn'];
   t.strictSame(mn1.changes(), [addition, announcement, ...names]);
   const during = mn1.files();
   t.match(during['/etc/resolv.conf'], /^# BEGIN xcatha.*\nnameserver 10\.0\.0\.100\n/);
 
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
-  t.strictSame(mn1.changes(), [announcement], 'a second start only tells the network again');
-  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  t.strictSame(mn1.changes(), [announcement], 'a second start only repeats the announcement');
+  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), success);
   t.strictSame([mn1.changes(), mn1.files()], [[], during], 'a monitor changes nothing');
 
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame(mn1.changes(), ['hostname mn1', 'write /etc/nsswitch.conf', 'write /etc/resolv.conf', removal]);
   t.strictSame(mn1.files(), before);
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame(mn1.changes(), []);
 });
 
-test('an address that another host has is not taken, and the names stay', async (t) => {
+test('start fails and changes nothing if another host has the address', async (t) => {
   const taken = () => 'Sent 1 probes (1 broadcast(s))\nUnicast reply from 10.0.0.100 [02:00:00:00:00:09]\n';
   const conflict = machine(t, { files, programs: { timeout: taken } });
   t.match(await conflict.run(agent, 'start', parameters), { code: 1, reason: /^\[vip-taken\].*02:00:00:00:00:09/ });
   t.strictSame([conflict.changes(), conflict.files()], [[], files]);
 });
 
-test('a name file that cannot be written is no reason to fail, and the monitor tells of it', async (t) => {
+test('if resolv.conf cannot be written, start succeeds and the monitor reports degraded', async (t) => {
   const mn1 = machine(t, { files });
   const before = mn1.files();
   mn1.refuse('write /etc/resolv.conf');
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.match(mn1.log(), /WARNING: \/etc\/resolv\.conf was not given nameserver 10\.0\.0\.100: EIO/);
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 190, reason: /^\[names-drift\].*resolv\.conf/ });
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame(mn1.files(), before);
 });
 
-test('a stop that cannot take the address away fails, after it has tried twice, and succeeds when it is repeated', async (t) => {
+test('stop fails after two attempts to remove the address, and a later stop succeeds', async (t) => {
   const mn1 = machine(t, { files });
   const before = mn1.files();
   await mn1.run(agent, 'start', parameters);
@@ -72,7 +72,7 @@ test('a stop that cannot take the address away fails, after it has tried twice, 
     [removal, removal],
   );
   mn1.refuse(undefined);
-  t.strictSame(await mn1.run(agent, 'stop', {}), well, 'without its parameters, too');
+  t.strictSame(await mn1.run(agent, 'stop', {}), success, 'even without parameters');
   t.strictSame(mn1.files(), before);
 });
 
@@ -81,7 +81,7 @@ for (const ip of ['10.0.0.101', '10.0.0.1']) {
     const mn1 = machine(t, { files });
     const before = mn1.files();
     await mn1.run(agent, 'start', parameters);
-    t.strictSame(await mn1.run(agent, 'stop', { ip }), well);
+    t.strictSame(await mn1.run(agent, 'stop', { ip }), success);
     t.strictSame(
       mn1.changes().filter((change) => change.startsWith('ip address delete')),
       [removal],
@@ -93,7 +93,7 @@ for (const ip of ['10.0.0.101', '10.0.0.1']) {
 test('a start with another ip removes the address of the earlier start', async (t) => {
   const mn1 = machine(t, { files });
   await mn1.run(agent, 'start', parameters);
-  t.strictSame(await mn1.run(agent, 'start', { ip: '10.0.0.101', hostname: 'mn' }), well);
+  t.strictSame(await mn1.run(agent, 'start', { ip: '10.0.0.101', hostname: 'mn' }), success);
   t.ok(mn1.changes().includes(removal));
 });
 
@@ -105,10 +105,10 @@ for (const order of [
     const mn1 = machine(t, { files });
     const before = mn1.files();
     const given = { 'xcat-vip': parameters, second: { ip: '10.0.0.101', hostname: 'MN.cluster' } };
-    for (const id of order) t.strictSame(await mn1.run(agent, 'start', given[id], 0, id), well);
+    for (const id of order) t.strictSame(await mn1.run(agent, 'start', given[id], 0, id), success);
     t.notMatch(Object.values(mn1.files()).join(), '10.0.0.101');
-    for (const id of order) t.strictSame(await mn1.run(agent, 'monitor', given[id], 0, id), well, id);
-    for (const id of order) t.strictSame(await mn1.run(agent, 'stop', given[id], 0, id), well);
+    for (const id of order) t.strictSame(await mn1.run(agent, 'monitor', given[id], 0, id), success, id);
+    for (const id of order) t.strictSame(await mn1.run(agent, 'stop', given[id], 0, id), success);
     t.strictSame(mn1.files(), before);
   });
 }
@@ -117,16 +117,16 @@ test('hosts_entry names an address in /etc/hosts, and the host name stays that o
   const mn1 = machine(t, { files });
   const before = mn1.files();
   const extra = { ip: '10.0.0.101', hosts_entry: 'mn-bmc', set_hostname: 'false', set_nameserver: 'false' };
-  t.strictSame(await mn1.run(agent, 'start', extra, 0, 'extra'), well);
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', extra, 0, 'extra'), success);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.match(mn1.files()['/etc/hosts'], '\n10.0.0.101 mn-bmc\n');
   t.strictSame(
     mn1.changes().filter((change) => change.startsWith('hostname')),
     ['hostname mn'],
   );
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
-  t.strictSame(await mn1.run(agent, 'monitor', extra, 0, 'extra'), well);
-  t.strictSame(await mn1.run(agent, 'stop', {}, 0, 'extra'), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
+  t.strictSame(await mn1.run(agent, 'monitor', extra, 0, 'extra'), success);
+  t.strictSame(await mn1.run(agent, 'stop', {}, 0, 'extra'), success);
   t.strictSame(mn1.files(), before);
 });
 
@@ -143,16 +143,16 @@ test('systemd-networkd keeps the addresses of an interface until the last one st
   const second = { ip: '10.0.0.101', set_hostname: 'false' };
   t.equal(networkdLink('eth0')?.keeps, false);
   t.equal(networkdLink('eth1'), undefined, 'an interface that it does not manage');
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
-  t.strictSame(await mn1.run(agent, 'start', second, 0, 'second'), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  t.strictSame(await mn1.run(agent, 'start', second, 0, 'second'), success);
   t.equal(readLocalFile(dropIn), '[Network]\nKeepConfiguration=static\n');
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.equal(networkdLink('eth0')?.keeps, true);
-  t.strictSame(await mn1.run(agent, 'stop', second, 0, 'second'), well);
+  t.strictSame(await mn1.run(agent, 'stop', second, 0, 'second'), success);
   t.strictSame(namesIn('/run/systemd/network'), ['10-netplan-eth0.network']);
 });
 
-test("the site's drop-ins count in systemd's order, and what keeps DHCP leases is not weakened", async (t) => {
+test("the site's networkd drop-ins apply in systemd's order, and a setting that keeps DHCP leases is preserved", async (t) => {
   const keep = (value: string) => `[Network]\r\n KeepConfiguration = ${value}\r\n`;
   const cases: readonly [more: Record<string, string>, keeps: boolean, value: string][] = [
     [{ [`${siteDropIns}/a.conf`]: keep('true') }, true, 'yes'],
@@ -195,17 +195,17 @@ test('NetworkManager leaves resolv.conf alone from the start to the stop, also i
   });
   mn1.systemd.systemctl(['start', 'NetworkManager'], '');
   const before = mn1.files();
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.strictSame(mn1.changes().slice(2, 4), [reload, 'write /etc/resolv.conf']);
   t.equal(readLocalFile(runtimeFile), '[main]\nrc-manager=unmanaged\nhostname-mode=none\n');
-  t.strictSame(await mn1.run(agent, 'monitor', parameters), well);
+  t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
 
   mn1.refuse(reload);
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.match(mn1.log(), /WARNING: NetworkManager was not reconfigured/);
   mn1.refuse(undefined);
   mn1.changes();
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame([mn1.changes(), readLocalFile(runtimeFile), mn1.files()], [[reload], undefined, before]);
 
   t.equal(resolvConfOverride(), '/etc/NetworkManager/NetworkManager.conf', '/etc takes precedence over /run');
@@ -234,23 +234,23 @@ function withResolved(t: Test, isLinked: boolean, more: Equipment = {}) {
   return mn1;
 }
 
-test('the host asks the address before the stub, and systemd-resolved never learns it', async (t) => {
+test('resolv.conf lists the virtual address before the stub resolver, and systemd-resolved is never given it', async (t) => {
   const mn1 = withResolved(t, true);
   const [before, stubText] = [mn1.files(), readLocalFile(stub)];
   for (const undo of [() => mn1.run(agent, 'stop', parameters), () => undoNameEdits()]) {
-    t.strictSame(await mn1.run(agent, 'start', parameters), well);
+    t.strictSame(await mn1.run(agent, 'start', parameters), success);
     const changes = mn1.changes().filter((change) => /try-restart|resolv\.conf|resolvectl/.test(change));
     t.strictSame(changes.slice(0, 2), [restart, 'write /etc/resolv.conf']);
-    t.strictSame(await mn1.run(agent, 'start', parameters), well);
+    t.strictSame(await mn1.run(agent, 'start', parameters), success);
     t.equal(readLocalFile(resolvedDropIn), '[Resolve]\nDNS=\n');
     t.equal(
       mn1.files()['/etc/resolv.conf'].replace(/^#.*\n/gm, ''),
       'nameserver 10.0.0.100\nnameserver 127.0.0.53\nsearch campus\n',
     );
-    t.strictSame(await mn1.run(agent, 'monitor', parameters), well);
+    t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
     await undo();
     t.strictSame([mn1.files(), readLocalFile(stub)], [before, stubText], 'a stop and the boot restore the link');
-    t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+    t.strictSame(await mn1.run(agent, 'stop', parameters), success);
     t.equal(readLocalFile(resolvedDropIn), undefined);
     mn1.changes();
   }
@@ -258,16 +258,16 @@ test('the host asks the address before the stub, and systemd-resolved never lear
 
 test('systemd-resolved keeps the servers that it took from a plain resolv.conf', async (t) => {
   const mn1 = withResolved(t, false);
-  for (const _ of ['first', 'second']) t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  for (const _ of ['first', 'second']) t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.equal(readLocalFile(resolvedDropIn), '[Resolve]\nDNS=10.0.0.254\n');
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.ok(mn1.changes().includes('systemctl try-restart --no-block systemd-resolved'));
   t.equal(readLocalFile(resolvedDropIn), undefined);
 });
 
 test('the servers in the configuration of systemd-resolved are not replaced', async (t) => {
   const mn1 = withResolved(t, true, { files: { '/etc/systemd/resolved.conf.d/a.conf': '[Resolve]\nDNS=10.0.0.53\n' } });
-  t.strictSame(await mn1.run(agent, 'start', parameters), well);
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
   t.strictSame([readLocalFile(resolvedDropIn), mn1.changes().includes(restart)], [undefined, false]);
   t.match(mn1.files()['/etc/resolv.conf'], /^nameserver 10\.0\.0\.100$/m);
 });
@@ -280,7 +280,7 @@ test('an address that an earlier release gave to systemd-resolved is accepted un
   symlinkSync(`..${stub}`, '/etc/resolv.conf');
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 190, reason: /resolv\.conf has lost/ });
   writeFileSync('/run/systemd/resolve/resolv.conf', 'nameserver 10.0.0.100\nnameserver 10.0.0.53\n');
-  t.strictSame(await mn1.run(agent, 'monitor', parameters), well);
-  t.strictSame(await mn1.run(agent, 'stop', parameters), well);
+  t.strictSame(await mn1.run(agent, 'monitor', parameters), success);
+  t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.ok(mn1.changes().includes('resolvectl dns eth0 10.0.0.53'));
 });

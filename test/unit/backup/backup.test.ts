@@ -30,7 +30,7 @@ function edit(file: string, change: (text: string) => string): void {
   writeFileSync(file, change(readFileSync(file, 'utf8')));
 }
 
-test('every path of a data set is in one archive, except for the data of a server', async (t) => {
+test("every path of a data set is in one archive, except for the database server's data", async (t) => {
   const shares = ['/srv/install', '/var/named/xcat', '/srv/zones', '/var/spool/slurm'];
   const site = { installDirectory: '/srv/install', zoneDirectories: ['/var/named/xcat', '/srv/zones'] };
   const paths = [...standardPaths('postgresql'), ...shares];
@@ -49,7 +49,7 @@ test('an archive leaves out only what its patterns name', async (t) => {
   await unpack(file, join(top, 'to'), 'numbers', never);
   t.same(readdirSync(join(top, 'to/xcat'), { recursive: true }).sort(), ['cfgloc', 'old', 'old/a.sqlite']);
   await unpack(file, top, 'numbers', never, ['/xcat']);
-  t.notOk(existsSync(join(top, 'xcat')), 'and a tree is not extracted on request');
+  t.notOk(existsSync(join(top, 'xcat')), 'an excluded tree is not extracted');
   await t.rejects(pack(file, { top, paths: ['/absent'] }, never), /cannot write .*absent/);
   t.match(await pack(file, { top, paths: [], entries: ['/from', '/vanished'] }, never), /vanished/);
 });
@@ -103,7 +103,7 @@ test('a restore takes the newest backup, and refuses each kind of damage', async
   }
 });
 
-test('a dump of dumpxCATdb is refused where tabdump cannot have written it', async (t) => {
+test('a dumpxCATdb dump with missing, empty or malformed files is refused', async (t) => {
   const site = '#key,value\r\n"master","two\nlines, ""quoted"""\r\n';
   const directory = t.testdir({
     'site.csv': site,

@@ -29,7 +29,7 @@ async function backUp(t: Test, site: ReturnType<typeof livedInFiles>, withInstal
     warn: (text: string) => warnings.push(text),
   };
   const siteFiles = await saveSiteFiles(tables, { shared: [install, tftp], install: [install, tftp] }, saving);
-  /** Without directories. */
+  /** Lists an archive's members, without directories. */
   const members = (name: string) =>
     execFileSync('tar', ['-tf', join(target, name)], { encoding: 'utf8' })
       .split('\n')
@@ -39,7 +39,7 @@ async function backUp(t: Test, site: ReturnType<typeof livedInFiles>, withInstal
   return { siteFiles, target, members, warnings };
 }
 
-test('a backup has all that the site has made, and says what it leaves out', async (t) => {
+test("a backup contains all of the site's own files, and reports what it leaves out", async (t) => {
   const site = livedInFiles(t);
   const { siteFiles, members, warnings } = await backUp(t, site);
   const inSite = [
@@ -122,13 +122,13 @@ test("a restore takes only media and images from the node's disk", async (t) => 
   );
 });
 
-test('missing files are listed with what names them', async (t) => {
+test('missing files are listed with the attribute or file that refers to them', async (t) => {
   const { top, directory, tables } = livedInFiles(t);
   const missing = async () =>
     missingLines(await missingFiles(tables, directory, Deadline.in(60_000)))
       .map((line) => line.replaceAll(top, ''))
       .sort();
-  t.same(await missing(), [], 'not an image that nobody uses, a disabled row, or a wildcard without a match');
+  t.same(await missing(), [], 'unused images, disabled rows and unmatched wildcards are ignored');
   const lost = [
     'site/by variable',
     'site/v2',

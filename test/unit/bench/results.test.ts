@@ -4,7 +4,7 @@ import { plot } from '../../bench/plot';
 import { planSeries, type Series, type Takeover, takeoverReport } from '../../bench/results';
 import { type Look, secondsWithout } from '../../bench/watch';
 
-/** A whole run of three rounds. The stock agents take 20 s for everything, and we take 2 s unless told. */
+/** A complete run of three rounds. Each takeover takes 20 s with the stock agents, and by default 2 s with xcatha. */
 function run(nodeCounts: number[], ours: (series: Series) => number[] | false = () => false): Takeover[] {
   return planSeries(nodeCounts).flatMap((series) => {
     const rounds = series.side === 'stock' ? [20, 20, 20] : ours(series) || [2, 2, 2];
@@ -51,7 +51,7 @@ test('the power cut with the default token is reported, and counts in no ratio',
   t.ok(passed);
 });
 
-test('many compute nodes are compared with our own time for the fewest', async (t) => {
+test("the takeover time with many compute nodes is compared with xcatha's time with the fewest", async (t) => {
   const counts = [1, 10_000];
   const { text, passed } = takeoverReport(
     run(counts, ({ nodes }) => nodes > 1 && [2.6, 2.6, 2.6]),
@@ -72,7 +72,7 @@ test('a run that ended early fails, and its tables show what is missing', async 
   t.notOk(passed);
 });
 
-test('monitors are judged by the ratio of all together and by memory, never by milliseconds', async (t) => {
+test('monitors are judged by their total time ratio and by memory, never by absolute time', async (t) => {
   const costs = (times: number[], peakMiB = 30) => times.map((wallMs) => ({ wallMs, cpuMs: wallMs, peakMiB }));
   const report = (times: number[], peakMiB?: number) =>
     monitorReport([
@@ -86,12 +86,12 @@ test('monitors are judged by the ratio of all together and by memory, never by m
   t.notOk(report([400, 500], 41).passed, 'too much memory');
 });
 
-test('the seconds without a service: all its gaps, whatever comes in between', async (t) => {
-  const looks = (answers: string): Look[] =>
+test('the outage of a service is the sum of all its gaps', async (t) => {
+  const samples = (answers: string): Look[] =>
     [...answers].map((answer, index) => ({ service: 'dns', at: 1000 + index * 500, answered: answer === '+' }));
-  t.equal(secondsWithout(looks('++--+-++')), 1.5);
-  t.equal(secondsWithout(looks('++--+-++').toReversed()), 1.5, 'a late answer to an early question');
-  t.equal(secondsWithout(looks('++++')), 0);
+  t.equal(secondsWithout(samples('++--+-++')), 1.5);
+  t.equal(secondsWithout(samples('++--+-++').toReversed()), 1.5, 'samples may arrive out of order');
+  t.equal(secondsWithout(samples('++++')), 0);
 });
 
 test('the plot has a line for each group and service, and labels with units', async (t) => {

@@ -13,7 +13,7 @@ function storms(ours: Partial<Storm> = {}): Storm[] {
   return [...round, ...round];
 }
 
-test('only xcatha is judged, and a failed boot is no delay', async (t) => {
+test('only xcatha is judged, and a failed boot does not count towards the delay', async (t) => {
   const { text, passed } = stormReport(storms(), ['lab']);
   t.ok(passed);
   t.match(text, '| power cut | stock agents | 2 of 4 | 3.2 s | DHCP: no offer (2) |  |');
@@ -36,14 +36,14 @@ test('a transfer that is cut off is reported, and fails the benchmark only in a 
   t.match(text, /power cut \| xcatha \| 2 of 2 .* missed, only by transfers under way \|/);
 });
 
-test('a service may be away half a second longer than DNS', async (t) => {
+test("a service's outage may exceed that of DNS by at most half a second", async (t) => {
   const { text, passed } = stormReport(storms({ without: { ...without, tftp: 2.6 } }), ['lab']);
   t.notOk(passed);
   t.match(text, /move, without tftp .* \*\*missed\*\* \|/);
   t.match(text, /move, without DHCP .* ok \|/);
 });
 
-test('what was not measured does not pass', async (t) => {
+test('the report fails if a measurement is missing', async (t) => {
   t.match(stormReport([], ['lab']), { passed: false, text: /not measured/ });
   t.match(stormReport(storms(), ['lab', 'site']), { passed: false, text: /site's timings \| xcatha .*not measured/ });
 });

@@ -3,7 +3,7 @@ import { test } from 'tap';
 import { inflict, type Kind, type Scene } from '../../campaign/fault';
 import { Random } from '../../campaign/random';
 
-test('the time to service counts from the end of a fault, not from the end of the move that it met', async (t) => {
+test('the time to service counts from the end of a fault, not from the end of the move that it interrupted', async (t) => {
   let clock = 0;
   const until = (moment: number) => async () => {
     await nextTurn();
@@ -20,5 +20,5 @@ test('the time to service counts from the end of a fault, not from the end of th
   const scene = { active: node, standby: node } as Scene;
   const { mendedAt } = await inflict(kind, scene, new Random('1'), () => clock);
   t.equal(mendedAt, 10);
-  t.equal(clock, 50, 'the move is over before the next fault strikes');
+  t.equal(clock, 50, 'the move finishes before the next fault is injected');
 });

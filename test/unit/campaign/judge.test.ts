@@ -4,8 +4,8 @@ import { type Course, secondsToService, violations } from '../../campaign/judge'
 import type { Sight } from '../../cluster/observer';
 import { lostWrites } from '../../cluster/writer';
 
-/** Looks half a second apart: + served, d no DNS, x no xCAT, - neither. */
-function looks(answers: string): Sight[] {
+/** Samples half a second apart: + both answer, d no DNS, x no xCAT, - neither. */
+function samples(answers: string): Sight[] {
   return [...answers].map((answer, index) => ({
     at: index * 500,
     dns: '+x'.includes(answer),
@@ -14,9 +14,9 @@ function looks(answers: string): Sight[] {
   }));
 }
 
-/** A power cut that all went well after. */
-const well: Course = {
-  sights: looks('+-----xx++++'),
+/** A power cut followed by a clean recovery. */
+const cleanRecovery: Course = {
+  sights: samples('+-----xx++++'),
   conflicts: [],
   possibleAt: 0,
   lost: [],
@@ -30,14 +30,14 @@ const well: Course = {
 
 const places = { at: 0, holders: [], attached: [], writing: [], writers: [] };
 
-test('a fault after which all is as it should be breaks nothing', async (t) => {
-  t.same(violations(well), []);
-  t.equal(secondsToService(well), 4);
+test('a clean recovery violates no invariant', async (t) => {
+  t.same(violations(cleanRecovery), []);
+  t.equal(secondsToService(cleanRecovery), 4);
 });
 
-test('each invariant, broken', async (t) => {
+test('a violation of each invariant is reported with its details', async (t) => {
   const breaks = (change: Partial<Course>, invariant: string, detail: string) =>
-    t.same(violations({ ...well, ...change }), [{ invariant, detail }]);
+    t.same(violations({ ...cleanRecovery, ...change }), [{ invariant, detail }]);
   const both = ['mn1', 'mn2'];
   breaks({ conflicts: [{ ...places, holders: both }] }, 'two owners', 'the address on mn1 and mn2');
   breaks({ conflicts: [{ ...places, attached: both }] }, 'two owners', 'the data attached on mn1 and mn2');
@@ -48,7 +48,7 @@ test('each invariant, broken', async (t) => {
   );
   breaks({ lost: [7, 8] }, 'lost write', '2 acknowledged writes are missing');
   breaks({ lost: undefined }, 'not verified', "xCAT's tables could not be read");
-  breaks({ sights: looks('+---'), problem: 'no service' }, 'manual repair', 'no service');
+  breaks({ sights: samples('+---'), problem: 'no service' }, 'manual repair', 'no service');
   breaks({ problem: 'mn1 has no power' }, 'manual repair', 'mn1 has no power');
   breaks({ may: ['a move'] }, 'unexpected reaction', 'fencing, mn1');
   breaks({ may: ['fencing'] }, 'unexpected reaction', 'a move, mn1 to mn2');
@@ -60,33 +60,41 @@ test('each invariant, broken', async (t) => {
 });
 
 test('late service breaks no invariant', async (t) => {
-  const late = { ...well, sights: looks(`+${'-'.repeat(199)}++`) };
+  const late = { ...cleanRecovery, sights: samples(`+${'-'.repeat(199)}++`) };
   t.equal(secondsToService(late), 100);
   t.same(violations(late), []);
-  t.equal(secondsToService({ ...well, sights: looks('+---') }), undefined, 'service that never returns has no time');
+  t.equal(
+    secondsToService({ ...cleanRecovery, sights: samples('+---') }),
+    undefined,
+    'service that never returns has no time',
+  );
 });
 
 test('the time to service counts from where service is possible, and to the end of the last outage', async (t) => {
-  t.equal(secondsToService({ sights: looks('+--++--++'), possibleAt: 1000 }), 2.5);
-  t.equal(secondsToService({ sights: looks('+--+++'), possibleAt: 2000 }), 0, 'it was back before');
-  t.equal(secondsToService({ sights: looks('+++++--+'), possibleAt: 0 }), 1.5, 'it was lost late');
-  t.equal(secondsToService({ sights: looks('+-+++x+'), possibleAt: 0 }), 0, 'a single look is a busy machine');
+  t.equal(secondsToService({ sights: samples('+--++--++'), possibleAt: 1000 }), 2.5);
+  t.equal(secondsToService({ sights: samples('+--+++'), possibleAt: 2000 }), 0, 'service returned before that moment');
+  t.equal(secondsToService({ sights: samples('+++++--+'), possibleAt: 0 }), 1.5, 'the outage began later');
+  t.equal(
+    secondsToService({ sights: samples('+-+++x+'), possibleAt: 0 }),
+    0,
+    'a single failed sample is attributed to load',
+  );
 });
 
 test('two outages with lasting service between them are added up', async (t) => {
-  const twice = (between: number) => looks(`+---${'+'.repeat(between)}-----+`);
+  const twice = (between: number) => samples(`+---${'+'.repeat(between)}-----+`);
   t.equal(secondsToService({ sights: twice(61), possibleAt: 0 }), 5);
   t.equal(secondsToService({ sights: twice(61), possibleAt: 10_000 }), 3, 'only what came after service was possible');
-  t.equal(secondsToService({ sights: twice(29), possibleAt: 0 }), 19, 'service for 14 s is none');
+  t.equal(secondsToService({ sights: twice(29), possibleAt: 0 }), 19, '14 s of service does not end an outage');
 });
 
-test('an acknowledged write is lost unless it, or a later one in its place, stands in the table', async (t) => {
+test('an acknowledged write is lost unless the table has it or a later write to the same key', async (t) => {
   const table =
     '#key,value,comments,disable\n"story1","1001",,\n"story2","2",,\n"story4","4",,\n"master","10.88.0.100",,\n';
   t.same(lostWrites(table, [1, 2, 3, 4, 1001, 1002]), [3, 1002]);
 });
 
-test('failed stops in the log of the cluster', async (t) => {
+test('failed stops are extracted from the cluster log', async (t) => {
   const line = (result: string) =>
     `Dec 17 22:02:35.133 mn1 pacemaker-controld  [76] (log_executor_event) \tnotice: Result of ${result} | CIB update 119, graph action\n`;
   const log = [

@@ -35,7 +35,7 @@ test('the same seed gives the same faults in the same order', async (t) => {
   t.not(faults('7'), faults('8'));
 });
 
-test('each kind of fault is drawn, two at once and one in the middle of a move too', async (t) => {
+test('every kind of fault is drawn, including two at once and one during a move', async (t) => {
   const drawn = new Set(Array.from({ length: 1000 }, (_, number) => draw(new Random(`all/${number}`)).name));
   for (const { name } of kinds) t.ok(drawn.has(name), name);
   t.ok(drawn.has('two faults at once'));

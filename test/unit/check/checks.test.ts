@@ -7,7 +7,7 @@ import { defects } from './defects';
 import { constraint, type Defect, inCib } from './defects/edits';
 import { checked, goodLook, passiveLook, record } from './samples';
 
-/** What does not apply to a management node on SQLite whose directory the cluster does not mount. */
+/** The checks that do not apply to an active node on SQLite whose directory the cluster does not mount. */
 const skippedOnActive = [
   'group-storage',
   'group-device',
@@ -57,7 +57,7 @@ function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): stri
   return results.filter(({ state }) => wanted.includes(state)).map(({ id }) => id);
 }
 
-test('a good pair: all is well, on the management node and on the passive node', async (t) => {
+test('a healthy pair passes all checks on the active and the passive node', async (t) => {
   const active = checked(await goodLook());
   t.same(idsOf(active, 'unknown', 'warning', 'problem'), []);
   t.same(idsOf(active, 'skipped'), skippedOnActive);
@@ -67,7 +67,7 @@ test('a good pair: all is well, on the management node and on the passive node',
   t.same(idsOf(passive, 'skipped'), skippedOnPassive);
 });
 
-test('a node without a cluster, before the set-up: nothing is a problem, and every check has its say', async (t) => {
+test('before the set-up, a node without a cluster gets one warning and no problem or unknown result', async (t) => {
   const good = await goodLook();
   const results = checked({
     ...good,
@@ -90,18 +90,18 @@ test('a node without a cluster, before the set-up: nothing is a problem, and eve
 test('a cluster that does not answer is a problem on a node that is set up', async (t) => {
   const results = checked(await passiveLook({ cluster: { why: 'the cluster does not answer' } }));
   t.same(idsOf(results, 'problem'), ['cluster-running']);
-  t.ok(idsOf(results, 'skipped').includes('fencing-enabled'), 'and what only it can tell is skipped');
+  t.ok(idsOf(results, 'skipped').includes('fencing-enabled'), 'checks that need the cluster are skipped');
   t.same(idsOf(results, 'unknown'), []);
 });
 
-test('storage that hangs is named by its own check, and what lies on it is skipped', async (t) => {
+test('hung storage is reported by storage-answers, and the checks that read it are skipped', async (t) => {
   const results = checked(await passiveLook({ storage: { why: 'the storage under /shared/xcat hangs' } }));
   t.same(idsOf(results, 'problem'), ['storage-answers']);
   t.ok(idsOf(results, 'skipped').includes('data-set'));
   t.same(idsOf(results, 'unknown'), []);
 });
 
-test('what a node has said that the cluster has lost since is not judged', async (t) => {
+test('the record of a node that has left the cluster is ignored', async (t) => {
   const look = await goodLook();
   const facts = 'known' in look.storage ? look.storage.known : undefined;
   if (!facts) throw new Error('the sample has storage');
@@ -117,11 +117,11 @@ test('a check that throws is unknown, with the reason, and the others go on', as
   t.equal(exitCodeOf(results.map(({ state }) => state)), 1);
 });
 
-test('each defect is named by its own check, and by no other', async (t) => {
-  for (const defect of defects) await isNamed(t, defect);
+test('each defect is reported by its own check, and by no other', async (t) => {
+  for (const defect of defects) await assertReported(t, defect);
 });
 
-async function isNamed(t: Test, { id, state, evidence, look, edits, also = [], on }: Defect): Promise<void> {
+async function assertReported(t: Test, { id, state, evidence, look, edits, also = [], on }: Defect): Promise<void> {
   const make = on === 'passive' ? passiveLook : goodLook;
   const good = await make({}, edits);
   const results = checked({ ...good, ...look?.(good) });
@@ -132,11 +132,11 @@ async function isNamed(t: Test, { id, state, evidence, look, edits, also = [], o
   t.same(
     others.filter((other) => !also.includes(other)),
     [],
-    `${id}: ${evidence} alone`,
+    `${id}: no other check reports ${evidence}`,
   );
 }
 
-test('every check is shown to find something', async (t) => {
+test('every check has a test with a defect', async (t) => {
   const found = new Set([
     ...defects.map(({ id }) => id),
     'cluster-running',
@@ -157,7 +157,7 @@ test('every check is shown to find something', async (t) => {
   );
 });
 
-test('no false alarms', async (t) => {
+test('harmless variations of a healthy pair cause no warning', async (t) => {
   const alarms = async (...given: Parameters<typeof goodLook>) =>
     idsOf(checked(await goodLook(...given)), 'unknown', 'warning', 'problem');
   const certificates = valueOrSkip((await goodLook()).certificates).map((one) => ({ ...one, names: ['mn1'] }));
@@ -175,7 +175,7 @@ test('no false alarms', async (t) => {
   }
 });
 
-test('a watchdog on each node is fencing too, without a device', async (t) => {
+test('watchdog fencing satisfies fencing-devices without a fence device', async (t) => {
   const bare = (text: string) =>
     text.replaceAll('class="stonith"', 'class="ocf"').replace(/<fencing-topology>.*<\/fencing-topology>/, '');
   const watchdog = (text: string) =>
@@ -189,7 +189,7 @@ test('a watchdog on each node is fencing too, without a device', async (t) => {
   t.equal(await verdict((text) => watchdog(text).replace('value="10s"', 'value="0s"')), 'problem');
 });
 
-test('what else decides which of two nodes fences the other, and the advice where nothing does', async (t) => {
+test('without fence-xcatha, a quorum device settles a fence race but a fencing delay gets a warning', async (t) => {
   const noArbiter = (text: string) => text.replace(/<primitive id="fence-xcatha"[^>]*>/, '');
   const bare = (text: string) => noArbiter(text).replace(/<fencing-topology>.*<\/fencing-topology>/, '');
   const verdict = async (cib: (text: string) => string, corosync?: string) => {
@@ -225,11 +225,11 @@ test('what else decides which of two nodes fences the other, and the advice wher
   );
   const delayed = (text: string) =>
     bare(text).replace('name="dc-deadtime" value="2s"', 'name="priority-fencing-delay" value="15s"');
-  t.equal((await verdict(delayed))?.state, 'warning', 'a delay lets the node win that is cut off');
+  t.equal((await verdict(delayed))?.state, 'warning', 'with a delay, the isolated node can win');
   t.equal((await verdict(bare, 'quorum {\n  device {\n    model: net\n  }\n}\n'))?.state, 'ok');
 });
 
-test('a set-up node whose cluster has no group', async (t) => {
+test('group-registered reports a problem if the node is set up but the cluster has no group', async (t) => {
   const good = await passiveLook(
     {},
     {

@@ -15,7 +15,7 @@ import { runningDefects } from './defects/running';
 import { servicesDefects } from './defects/services';
 import { xcatDefects } from './defects/xcat';
 
-/** At least one for every check, by the files that the checks are in. */
+/** At least one defect for every check, grouped like the checks' source files. */
 export const defects: readonly Defect[] = [
   ...certificatesDefects,
   ...clusterDefects,

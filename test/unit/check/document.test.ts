@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { checkGroups } from '../../../lib/check/inspect';
 import { sourceTree } from '../support';
 
-/** The rows of docs/checks.md: the group of the heading above, id, title, where, what else. */
+/** Parses the table rows of docs/checks.md. The group comes from the preceding heading. */
 function rows(): { group: string; id: string; title: string; where: string; otherwise: string; why: string }[] {
   let group = '';
   return readFileSync(join(sourceTree, 'docs', 'checks.md'), 'utf8')
@@ -17,7 +17,7 @@ function rows(): { group: string; id: string; title: string; where: string; othe
     });
 }
 
-test('docs/checks.md has every check once, in its group and in its order, and says what it says itself', async (t) => {
+test('docs/checks.md lists every check once, with the same group, order and title as the code', async (t) => {
   const inCode = Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
     checks.map(({ id, title }) => ({ group, id, title })),
   );
@@ -32,7 +32,7 @@ test('docs/checks.md has every check once, in its group and in its order, and sa
   }
 });
 
-test('ids are words with hyphens, and unique', async (t) => {
+test('check ids are unique, lower-case and hyphenated', async (t) => {
   const ids = Object.values(checkGroups).flatMap(([, checks]) => checks.map(({ id }) => id));
   t.equal(new Set(ids).size, ids.length);
   for (const id of ids) t.match(id, /^[a-z]+(-[a-z]+)*$/);

@@ -4,9 +4,9 @@ import { crmHandlerOf, parseDrbdOptions } from '../../../lib/host/storage/drbd-c
 import { replicationsOf } from '../../../lib/site/facts/replication';
 import { goodLook, lossForecast, passiveLook } from './samples';
 
-/** A pair on a DRBD that was built by hand, with the group on mn2. Each member changes something in it. */
+/** A pair on manually configured DRBD, with the group on mn2. Each property overrides a default. */
 export interface Pair {
-  /** Whose view it is; mn2 by default. */
+  /** The local node; mn2 by default. */
   readonly on?: 'mn1';
   /** In this node's kernel: ROLE DISK CONNECTION REPLICATION PEER-DISK [SUSPENDED], or `down`. */
   readonly drbd?: string;
@@ -37,7 +37,7 @@ const resources = `
 <group id="disks"><primitive id="fs" class="ocf" provider="heartbeat" type="Filesystem">
   ${values('fs-i', { directory: '/shared', device: '/dev/drbd0', fstype: 'ext4' })}</primitive></group>`;
 
-const bonds = `
+const constraints = `
 <rsc_order id="o1" first="ms" first-action="promote" then="fs" then-action="start"/>
 <rsc_colocation id="c1" rsc="disks" with-rsc="ms" with-rsc-role="Master" score="INFINITY"/>
 <rsc_order id="o2" first="disks" then="g-xcat"/><rsc_colocation id="c2" rsc="g-xcat" with-rsc="disks" score="INFINITY"/>`;
@@ -90,7 +90,7 @@ export async function drbdLook(pair: Pair = {}): Promise<CheckFacts> {
     {
       cib: (text) =>
         cib(
-          withConstraint(bonds)(text)
+          withConstraint(constraints)(text)
             .replace('</resources>', `${resources}$&`)
             .replace('<instance_attributes id="status-1">', '$&<nvpair id="score" name="master-p" value="10000"/>'),
         ),

@@ -8,7 +8,7 @@ const digests: Digests = {
   credentials: { alice: 'c' },
 };
 
-/** The reports of a pair whose nodes agree, but for `changes` and `otherDigests` on mn1. Its report is a minute old at the samples' time. */
+/** The reports of two nodes that agree, except for `changes` and `otherDigests` on mn1. mn1's report is a minute old. */
 export function comparison(changes: Partial<Report> = {}, otherDigests: Partial<Digests> = {}): { known: Comparison } {
   const scope = { sources: ['/etc/passwd'], users: ['alice'], following: ['/install'] };
   const common = {

@@ -29,7 +29,7 @@ export interface Edits {
 
 const same = (text: string) => text;
 
-/** The recordings are of a cluster without xcat-network: this puts it in, as the set-up registers it now. */
+/** Adds xcat-network as the set-up registers it, since the recorded cluster did not have it. */
 function withNetwork(text: string): string {
   const xml = render(buildModel(usual), 'cib', templates);
   const [primitive = ''] = /<primitive id="xcat-network".*?<\/primitive>/s.exec(xml) ?? [];
@@ -41,7 +41,7 @@ function withNetwork(text: string): string {
     .replace('</constraints>', `${sectionOf(xml, 'constraints')}</constraints>`);
 }
 
-/** Nor did it have who decides on fencing. */
+/** Adds fence-xcatha and its fencing levels, which the recorded cluster did not have. */
 function withArbiter(text: string): string {
   const level = (node: string) =>
     `<fencing-level id="level-${node}" target="${node}" index="1" devices="fence-xcatha,fence-${node}"/>`;
@@ -57,15 +57,15 @@ function withTuning(text: string): string {
   return text.replace('</cluster_property_set>', `${pairs.join('')}$&`);
 }
 
-/** The recorded cluster when all was well: the group runs on mn2, which is this node. */
+/** The recorded cluster in a healthy state: the group runs on mn2, the local node. */
 export async function clusterOf({ cib = same, mon = same }: Edits = {}) {
   const parsed = await parseCib(edited(withTuning(withArbiter(withNetwork(recorded('cib-fenced.xml')))), cib));
   const network =
     '<resource id="xcat-network" role="Started" managed="true" failed="false"><node name="mn2"/></resource>';
-  const well = recorded('crm_mon-degraded.xml')
+  const healthy = recorded('crm_mon-degraded.xml')
     .replace(/<failures>.*<\/failures>/s, '')
     .replace('</group>', `</group>${network}`);
-  const situation = await parseSituation(edited(well, mon));
+  const situation = await parseSituation(edited(healthy, mon));
   return { cib: parsed, node: 'mn2', clusterNodes: clusterNodes(parsed), situation, replications: [] };
 }
 
@@ -82,7 +82,7 @@ export function lossForecast(cluster: Cluster, loss: Partial<Loss> = {}, outcome
   return { ...moveForecast(cluster, outcome), loss: { node, votes: undefined, corosync: '', traits: {}, ...loss } };
 }
 
-/** An edit that changes nothing is a mistake of the test. */
+/** Applies an edit. Throws if it changes nothing, which means that the test is wrong. */
 function edited(text: string, edit: (text: string) => string): string {
   const result = edit(text);
   if (edit !== same && result === text) throw new Error(`this edit changes nothing: ${edit}`);
@@ -119,7 +119,7 @@ export const networkdLink = {
 
 const certificate = { names: ['xcatmn', 'xcatmn.xl.test'], expires: new Date('2046-11-20'), trusted: true };
 
-/** The node that is the management node of a pair where all is well. */
+/** The facts of the active node of a healthy pair. */
 export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
   const cluster = await clusterOf(edits);
   const settings = configuredSettings(cluster.cib);
@@ -281,7 +281,7 @@ export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits =
   return { ...good, ...changes };
 }
 
-/** What the passive node of the same pair looks like: the same edits, seen from mn1. */
+/** The facts of the same pair's passive node, mn1. */
 export async function passiveLook(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
   const look = await goodLook({}, edits);
   const paths = 'known' in look.paths ? look.paths.known : [];

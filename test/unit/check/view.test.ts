@@ -7,7 +7,7 @@ import { checked, goodLook } from './samples';
 
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };
 
-test('what is not well, with what was found and what to do, and the counts', async (t) => {
+test('by default, check prints only warnings and problems with their evidence and advice, and the totals', async (t) => {
   const results = checked(await goodLook({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
   const lines = describeResults(results, plain, 'found').split('\n');
   t.match(lines, [
@@ -26,26 +26,26 @@ test('what is not well, with what was found and what to do, and the counts', asy
   t.match(describeResults(checked(await goodLook()), plain, 'found'), /^\d+ checks: \d+ skipped, \d+ ok\n$/);
 });
 
-test('with --all one line for each check; with --verbose the evidence of each', async (t) => {
+test('--all prints one line for each check, and --verbose adds the evidence', async (t) => {
   const results = checked(await goodLook({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
   const lines = describeResults(results, plain, 'all').split('\n');
   for (const { id } of results) t.equal(lines.filter((line) => line.includes(` ${id} `)).length, 1, id);
   const at = lines.findIndex((line) => line.startsWith('  problem  xcatd-answers '));
   t.match(lines.slice(at + 1, at + 3), [/^ {11}found: xcatd hangs$/, /^ {11}to do: docs/]);
-  t.equal(lines.filter((line) => line.includes('found: ')).length, 2, 'nothing is said of what is well');
+  t.equal(lines.filter((line) => line.includes('found: ')).length, 2, 'checks that pass show no evidence');
   t.match(lines.at(-2), /^\d+ checks: 1 problem, 1 warning, \d+ skipped, \d+ ok$/);
   const verbose = describeResults(results, plain, 'evidence');
   t.match(verbose, /group-storage .*\n {11}found: the cluster does not mount the directory\n/);
   t.ok(verbose.split('found: ').length > results.length);
 });
 
-test('colours where there are colours', async (t) => {
+test('the output is coloured only if the terminal supports it', async (t) => {
   const results = checked(await goodLook({ dumps: { known: [] } }));
   t.notMatch(describeResults(results, plain, 'evidence'), /\x1b/);
   t.match(describeResults(results, { ...plain, colour: true }, 'found'), /\x1b\[33mwarning \x1b\[0m database-dump/);
 });
 
-test('an array for machines', async (t) => {
+test('--json prints an array with one object per check', async (t) => {
   const look = await goodLook();
   const results = checked(look);
   const rows = (JSON.parse(resultsAsJson(results, look)) as Record<string, string>[]).filter((row) => !row.replacedBy);
@@ -53,7 +53,7 @@ test('an array for machines', async (t) => {
   for (const row of rows) t.same(Object.keys(row), ['id', 'group', 'state', 'evidence', 'advice']);
 });
 
-test('advice is in the words of the shell that is there', async (t) => {
+test('advice uses the syntax of the installed cluster shell', async (t) => {
   const wordsOf = async (shells: Record<string, boolean>) => {
     const good = await goodLook(
       {},
@@ -94,7 +94,7 @@ test('advice is in the words of the shell that is there', async (t) => {
   for (const [given, crm, pcs] of all) t.same([remedyText(given, 'crm'), remedyText(given, 'pcs')], [crm, pcs]);
 });
 
-test('exit codes by the worst', async (t) => {
+test('the worst result determines the exit code', async (t) => {
   t.equal(exitCodeOf(['ok', 'skipped']), 0);
   t.equal(exitCodeOf(['ok', 'unknown']), 1);
   t.equal(exitCodeOf(['warning', 'ok']), 1);

@@ -23,7 +23,7 @@ test('options apply before, after and around the subcommand', async (t) => {
   t.same(setup(...options, 'generate', ...required), after);
 });
 
-test('every option of every subcommand reaches it from before its name', async (t) => {
+test("every option of every subcommand is accepted before the subcommand's name", async (t) => {
   const config = join(t.testdir(), 'empty.conf');
   writeFileSync(config, '', { mode: 0o644 });
   for (const [at, { options }] of setupCommand().commands.entries()) {
@@ -39,7 +39,7 @@ test('every option of every subcommand reaches it from before its name', async (
   }
 });
 
-test('an option that the subcommand does not have is refused, wherever it stands', async (t) => {
+test('an option that the subcommand does not have is refused in any position', async (t) => {
   const cases: readonly (readonly [string, readonly string[], number])[] = [
     ['generate', ['--checksum'], 2],
     ['remove', ['-p', '/s', '--dry-run'], 2],
@@ -52,7 +52,7 @@ test('an option that the subcommand does not have is refused, wherever it stands
   }
 });
 
-test('check and status read a file that is named', async (t) => {
+test('check and status fail if the --config file does not exist', async (t) => {
   const stderr = 'xcatha-setup: there is no file /nonexistent: correct --config\n';
   t.same(setup('--config', '/nonexistent', 'status'), { status: 3, stdout: '', stderr });
   t.same(setup('check', '--config', '/nonexistent'), { status: 3, stdout: '', stderr });
@@ -63,7 +63,7 @@ test('--version and --help still work before a subcommand', async (t) => {
   t.match(setup('--help', 'status'), { status: 0, stdout: /^Usage: / });
 });
 
-test('of an option that is given twice the last value is used, with a warning', async (t) => {
+test('an option given twice uses the last value, with a warning', async (t) => {
   t.match(setup('--ping', '10.0.0.8', 'generate', ...required, '--ping', '10.0.0.9'), {
     status: 0,
     stdout: /10\.0\.0\.9/,

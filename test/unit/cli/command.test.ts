@@ -6,7 +6,7 @@ import { sourceTree } from '../support';
 const program = join(sourceTree, 'build', 'js', 'test', 'unit', 'cli', 'xcatha-setup.js');
 const nobody = 65534;
 
-/** Runs xcatha-setup without rights, whoever runs the tests. */
+/** Runs xcatha-setup as an unprivileged user, even if root runs the tests. */
 function runAsNobody(...args: string[]) {
   const own = process.getuid?.() ?? nobody;
   const uid = own === 0 ? nobody : own;
@@ -28,7 +28,7 @@ test('check and status refuse without root, in one line', async (t) => {
   }
 });
 
-test('wrong words of check and status', async (t) => {
+test('check and status exit with 3 on invalid arguments', async (t) => {
   t.same(runAsNobody('check', '--fast'), {
     status: 3,
     stdout: '',
@@ -37,7 +37,7 @@ test('wrong words of check and status', async (t) => {
   t.match(runAsNobody('status', 'mn1'), { status: 3, stderr: /^xcatha-setup: too many arguments.*status --help\n$/ });
 });
 
-test('help tells the exit codes', async (t) => {
+test('the help of check and status lists the exit codes', async (t) => {
   for (const name of ['check', 'status']) {
     const { status, stdout } = runAsNobody(name, '--help');
     t.equal(status, 0);

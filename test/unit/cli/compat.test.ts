@@ -178,7 +178,7 @@ test('an alias reports the faults of its own subject, and so does one of its suc
   }
 });
 
-test('every alias has such a fault', async (t) => {
+test('every alias is covered by a test fault', async (t) => {
   const covered = new Set(faults.flatMap(([, expected]) => Object.keys(expected)));
   t.same([...covered].sort(), Object.keys(aliasesIn(rowsOf(await goodLook()), ...states)).sort());
 });
@@ -197,7 +197,7 @@ test('fencing-running is skipped where fence-xcatha is the only device', async (
   t.match(aliasesIn(rows, 'skipped'), { 'fencing-running': 'skipped' });
 });
 
-test('an alias is unknown where its facts are', async (t) => {
+test('an alias is unknown if its facts are unavailable', async (t) => {
   const rows = await rowsWith({ look: () => ({ tables: { why: 'tabdump timed out' } }) });
   t.match(
     rows.find(({ id }) => id === 'site-master'),
@@ -221,7 +221,7 @@ test('aliases follow the checks in --json, keep their group, and stay out of the
       replacedBy: ['group-nodes'],
     },
   );
-  t.equal(new Set(rows.map(({ id }) => id)).size, rows.length, 'no id is there twice');
+  t.equal(new Set(rows.map(({ id }) => id)).size, rows.length, 'ids are unique');
   const text = describeResults(results, { write: () => {}, interactive: false, colour: false, columns: 80 }, 'all');
   t.match(text, `\n${results.length} checks: `);
   for (const { id, replacedBy } of aliases) {
@@ -241,7 +241,7 @@ function prepared(directory: string): PreparedSetup {
   return { context: sampleContext(join(directory, 'journal.json')), checked, warnings: [] };
 }
 
-test('the plan has the steps hostname and xcat', async (t) => {
+test('the JSON plan keeps the former steps hostname and xcat as aliases', async (t) => {
   const steps: Row[] = JSON.parse(planAsJson(prepared(t.testdir()))).steps;
   t.match(
     steps.filter(({ replacedBy }) => replacedBy),
@@ -253,7 +253,7 @@ test('the plan has the steps hostname and xcat', async (t) => {
   t.equal(steps.length, plan.length + 2);
 });
 
-test('a run has them as far as it came', async (t) => {
+test('the JSON result has aliases only for the steps that were reached', async (t) => {
   const logged: string[] = [];
   const reporter = new JsonReporter(['vip', 'data', 'links'], (line) => logged.push(line));
   reporter.begin(1, 3, 'the address');

@@ -8,7 +8,7 @@ import { Refusal } from '../../../lib/site/refusal';
 import { templates } from '../cluster/sources';
 import { savedForms } from '../saved-forms';
 
-/** Runs xcatha-setup as a whole program with a file of options. */
+/** Runs xcatha-setup in a child process with a configuration file. */
 function runWith(file: string, ...args: string[]) {
   const program = join(__dirname, 'xcatha-setup.js');
   const words = [program, '--config', file, ...args];
@@ -16,7 +16,7 @@ function runWith(file: string, ...args: string[]) {
   return { status, stdout, stderr };
 }
 
-test('lines are keys with values; comments and quotes are understood', async (t) => {
+test('key = value lines are parsed, with comments and quotes', async (t) => {
   const text = '# the site\n\nvip = 10.0.0.100   # virtual\nnic=eth0\nshared-directory = "/a #b"\n';
   t.same(parseSettings(text, 'f'), [
     { key: 'vip', value: '10.0.0.100', line: 3 },
@@ -25,7 +25,7 @@ test('lines are keys with values; comments and quotes are understood', async (t)
   ]);
 });
 
-test('every line that is none is named, with what is wrong there', async (t) => {
+test('a malformed line is refused with its number and the reason', async (t) => {
   const form = 'must be "key = value", or a comment that begins with #';
   const empty = 'vip has no value: set one, or remove the line';
   const quote = 'the value of vip has an unclosed quote, or text after the closing quote';
@@ -45,14 +45,14 @@ test('every line that is none is named, with what is wrong there', async (t) => 
   }
 });
 
-test('only root, or the user himself, may have written it', async (t) => {
+test('the file is trusted only if nobody but root or the current user can write it', async (t) => {
   t.equal(trustProblem({ uid: 0, mode: 0o100644 }, 0), undefined);
   t.equal(trustProblem({ uid: 1000, mode: 0o100600 }, 1000), undefined);
   t.match(trustProblem({ uid: 1000, mode: 0o100644 }, 0), /^belongs to user 1000/);
   for (const mode of [0o100664, 0o100646]) t.match(trustProblem({ uid: 0, mode }, 0), /writable by group or others/);
 });
 
-test('a key or value that is wrong is named with its line, and the command line wins', async (t) => {
+test('an invalid key or value is reported with its line, and the command line overrides the file', async (t) => {
   const file = join(t.testdir(), 'xcatha.conf');
   const writing = (text: string) => writeFileSync(file, text, { mode: 0o644 });
   writing('vip = 10.0.0.100\ncolour = red\nvip = 10.0.0.101\n');
@@ -77,7 +77,7 @@ test('a key or value that is wrong is named with its line, and the command line 
   });
 });
 
-test('generate takes what it has options for', async (t) => {
+test('generate reads its options from the file', async (t) => {
   const file = join(t.testdir(), 'xcatha.conf');
   writeFileSync(file, 'shared-directory = /s\nvip = 10.0.0.100\nnodes = mn1,mn2\nno-fencing = yes\n', { mode: 0o644 });
   const { status, stdout } = runWith(file, 'generate', '-v', '10.0.0.7', '--templates', templates);
@@ -87,21 +87,21 @@ test('generate takes what it has options for', async (t) => {
   t.match(stdout, /stonith-enabled=false/);
 });
 
-test('a file that was named has to be there', async (t) => {
+test('a --config file that does not exist is an error', async (t) => {
   t.match(runWith('/nonexistent'), {
     status: 2,
     stderr: 'xcatha-setup: there is no file /nonexistent: correct --config\n',
   });
 });
 
-test('every option of the set-up can stand in the file but those that say what to print', async (t) => {
+test('every set-up option except --help, --version and --config can be set in the file', async (t) => {
   const keys = settableOptions(setupCommand()).map((option) => option.long);
   for (const key of ['--shared-directory', '--nic', '--vip', '--no-fencing', '--nodes', '--format'])
     t.ok(keys.includes(key), key);
   for (const key of ['--help', '--version', '--config']) t.notOk(keys.includes(key), key);
 });
 
-test('letter case, indentation, both kinds of quotes and of comments', async (t) => {
+test('the parser accepts any letter case, indentation, and both kinds of quotes and comments', async (t) => {
   const cases: readonly (readonly [string, string, string])[] = [
     ['\tShared_Directory=/Shared', 'shared-directory', '/Shared'],
     ["NIC = 'eth0' # it's the first", 'nic', 'eth0'],
@@ -115,7 +115,7 @@ test('letter case, indentation, both kinds of quotes and of comments', async (t)
   }
 });
 
-test('the file means the same however it was saved', async (t) => {
+test("the file's encoding and line endings do not change the result", async (t) => {
   const file = join(t.testdir(), 'xcatha.conf');
   const generate = (content: string | Buffer) => {
     writeFileSync(file, content, { mode: 0o644 });
@@ -134,7 +134,7 @@ test('the file means the same however it was saved', async (t) => {
   t.match(generate(Buffer.from(text, 'utf16le')), { status: 2, stderr: /UTF-16 without a BOM: save it as UTF-8\n$/ });
 });
 
-test('a file that is too large, a FIFO and a file that is no configuration are refused in few words', async (t) => {
+test('an oversized file, a FIFO and a file of unrelated text are refused with a short message', async (t) => {
   const directory = t.testdir();
   const [file, fifo] = [join(directory, 'xcatha.conf'), join(directory, 'fifo')];
   writeFileSync(file, 'some prose\n'.repeat(1000), { mode: 0o644 });
@@ -145,7 +145,7 @@ test('a file that is too large, a FIFO and a file that is no configuration are r
   t.match(runWith(fifo), { status: 2, stderr: /fifo is not a regular file/ });
 });
 
-test('keys that generate does not use are named', async (t) => {
+test('generate warns about keys that it does not use', async (t) => {
   const file = join(t.testdir(), 'xcatha.conf');
   writeFileSync(file, 'shared-directory = /s\nvip = 10.0.0.100\nnodes = mn1,mn2\nchecksum = yes\n', { mode: 0o644 });
   t.match(runWith(file, 'generate', '--templates', templates), {

@@ -2,14 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'tap';
 
-/** Runs xcatha-failover as a whole program: only what is decided by the words alone. */
+/** Runs xcatha-failover in a child process. Only suitable for testing argument handling. */
 function runFailover(...args: string[]) {
   const program = join(__dirname, 'xcatha-failover.js');
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], { encoding: 'utf8', cwd: '/' });
   return { status, stdout, stderr };
 }
 
-test('wrong words get exit code 2 and one clear line each', async (t) => {
+test('invalid arguments give exit code 2 and a one-line error', async (t) => {
   const either = 'xcatha-failover: give either --activate or --deactivate: see xcatha-failover --help [bad-option]\n';
   const cases: readonly (readonly [string[], string])[] = [
     [[], either],

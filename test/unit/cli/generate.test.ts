@@ -25,9 +25,9 @@ function run(...args: string[]) {
 const site = ['generate', '--templates', templates, '-p', '/shared', '-v', '10.0.0.100'];
 const flags = { format: 'crm', directory: '/shared', ip: '10.0.0.100', fencing: true, templates } as const;
 
-test('prints the configuration and nothing else', async (t) => {
+test('generate prints only the configuration', async (t) => {
   t.same(run(...site, '--attach', 'symlink'), { status: 0, stdout: expected('usual.crm'), stderr: '' });
-  t.match(run(...site).stdout, ' attach=bind ', 'as xcatha-setup has it');
+  t.match(run(...site).stdout, ' attach=bind ', 'the default is the same as for the set-up');
   const more = [
     '--format',
     'cib',
@@ -47,23 +47,23 @@ test('prints the configuration and nothing else', async (t) => {
   t.same([status, withoutLinks(stdout)], [0, withoutLinks(expected('full.xml'))]);
 });
 
-/** The one thing of the full example that has no flag. */
+/** Removes the links parameter, the only part of the full example that has no flag. */
 function withoutLinks(xml: string): string {
   return xml.replace(/^.* name="links" .*\n/m, '');
 }
 
-test('values that are the defaults are not written', async (t) => {
+test('default values are omitted from the output', async (t) => {
   t.equal(await generate({ ...flags, format: 'pcs', database: 'sqlite', attach: 'symlink' }), expected('usual.pcs'));
   t.equal(await generate({ ...flags, format: 'cib', attach: 'symlink' }), expected('usual.xml'));
 });
 
-test('nodes that are not set up are kept off', async (t) => {
+test('--not-on bans the group from the named nodes', async (t) => {
   const text = await generate({ ...flags, notOn: 'mn3, mn4' });
   t.match(text, /^location g-xcat-not-on-mn3 g-xcat resource-discovery=never -inf: mn3$/m);
   t.match(text, /^location g-xcat-not-on-mn4 g-xcat resource-discovery=never -inf: mn4$/m);
 });
 
-test('what is wrong with a value, by the name of its flag', async (t) => {
+test('an invalid value is reported with the name of its flag', async (t) => {
   const bad: [OptionTexts, RegExp][] = [
     [{ ip: '10.0.0.300' }, /^-v, --vip 10\.0\.0\.300: must be an IPv4 or IPv6 address/],
     [{ ip: '' }, /^-v, --vip: must not be empty$/],
@@ -85,7 +85,7 @@ test('what is wrong with a value, by the name of its flag', async (t) => {
   }
 });
 
-test('mistakes on the command line: one line, exit code 2, nothing printed', async (t) => {
+test('a usage error gives exit code 2, one line on stderr and nothing on stdout', async (t) => {
   const bad: [string[], string][] = [
     [['-v', '10.0.0.300'], '-v, --vip 10.0.0.300: must be an IPv4 or IPv6 address such as 10.0.0.100 or fd00::100'],
     [['--format', 'yaml'], "option '--format <format>' argument 'yaml' is invalid. Allowed choices are crm, pcs, cib."],
@@ -97,7 +97,7 @@ test('mistakes on the command line: one line, exit code 2, nothing printed', asy
   }
 });
 
-test('all that is missing, in one line', async (t) => {
+test('all missing options are reported in one line', async (t) => {
   const hint = 'required: see xcatha-setup generate --help';
   const missing: [string[], string][] = [
     [[], `-v, --vip and -p, --shared-directory are ${hint}`],
@@ -109,7 +109,7 @@ test('all that is missing, in one line', async (t) => {
   }
 });
 
-test('what cannot be written is no answer', async (t) => {
+test('generate fails if its output cannot be written', async (t) => {
   const full = openSync('/dev/full', 'w');
   const { status, stderr } = spawnSync(process.execPath, ['-e', program, '--', ...site], {
     cwd: __dirname,
@@ -120,7 +120,7 @@ test('what cannot be written is no answer', async (t) => {
   t.match(stderr, /^xcatha-setup: cannot write the result: ENOSPC[^\n]*\n$/);
 });
 
-test('a secret is in no argument of the pcs script, and one that was typed gets a warning', async (t) => {
+test('the pcs script passes no secret as an argument, and a secret on the command line gets a warning', async (t) => {
   const file = join(t.testdir(), 'password');
   writeFileSync(file, 'Grüße1\n', { mode: 0o600 });
   const fence = ['--fence', `mn1=fence_x:community=private,password=@${file}`];

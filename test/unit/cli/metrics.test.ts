@@ -5,7 +5,7 @@ import { publishFile } from '../../../lib/cli/metrics';
 import { sourceTree } from '../support';
 import { sampleMetrics } from './metrics-samples';
 
-test('the metrics say what the status says', async (t) => {
+test('the metrics match the status report', async (t) => {
   const samples = await sampleMetrics();
   const expected: Record<keyof typeof samples, string[]> = {
     healthy: [
@@ -27,10 +27,10 @@ test('the metrics say what the status says', async (t) => {
     for (const line of expected[name as keyof typeof samples])
       t.equal(text.split(`\nxcatha_${line}\n`).length, 2, `${name}: ${line}, once`);
   }
-  t.notMatch(samples.noCluster, /failed_actions|node_online/, 'what is not known is not zero');
+  t.notMatch(samples.noCluster, /failed_actions|node_online/, 'unknown values are omitted, not reported as zero');
 });
 
-test('the rules use only metrics that exist, and the guide lists all', async (t) => {
+test('the alert rules use only existing metrics, and the guide lists every metric', async (t) => {
   const read = (file: string) => readFileSync(join(sourceTree, file), 'utf8');
   const names: string[] = (await sampleMetrics()).notReady.match(/(?<=^# TYPE xcatha_)\w+/gm) ?? [];
   const used = read('packaging/monitoring/xcatha.rules.yml').match(/(?<=xcatha_)\w+/g) ?? [];
@@ -38,7 +38,7 @@ test('the rules use only metrics that exist, and the guide lists all', async (t)
   for (const name of names) t.match(read('docs/guide/notifications.md'), `\`${name}\``);
 });
 
-test('the file is replaced by one that node_exporter can read, and nothing else is', async (t) => {
+test('the metrics file is replaced atomically and is world-readable; a symbolic link is refused', async (t) => {
   const directory = t.testdir({ 'old.prom': 'old', 'link.prom': t.fixture('symlink', 'old.prom') });
   const file = join(directory, 'old.prom');
   const { ino } = statSync(file);

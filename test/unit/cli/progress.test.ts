@@ -18,7 +18,7 @@ function fakeTerminal(changes: Partial<Terminal> = {}): Terminal & { text(): str
   };
 }
 
-test('without a person watching: one plain line for each step, with a clock and the result', async (t) => {
+test('non-interactive output has one plain line per step, with the elapsed time and the result', async (t) => {
   const terminal = fakeTerminal();
   const log: string[] = [];
   const reporter = new ProgressReporter(terminal, (line) => log.push(line));
@@ -77,7 +77,7 @@ test('the text of a plan leaves out the unneeded steps', async (t) => {
   t.equal(describePlan(plan), ' 1/2 step 1 [done] it is there\n 2/2 step 2 [to do]\n        copy\n');
 });
 
-test('what is being waited for shows on a terminal only, and is erased also after an error', async (t) => {
+test('the waiting line appears only on a terminal, and is erased even after an error', async (t) => {
   const shown = async (terminal: ReturnType<typeof fakeTerminal>) => {
     const work = withWaitingLine(terminal, async (waiting) => {
       waiting('waiting for mn2');

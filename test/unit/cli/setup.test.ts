@@ -2,14 +2,14 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'tap';
 
-/** Runs xcatha-setup as a whole program, without rights or a cluster: only what is decided by the words alone. */
+/** Runs xcatha-setup in a child process, without a cluster. Only suitable for testing argument handling. */
 function runSetup(...args: string[]) {
   const program = join(__dirname, 'xcatha-setup.js');
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], { encoding: 'utf8', cwd: '/' });
   return { status, stdout, stderr };
 }
 
-test('wrong words get exit code 2 and one clear line each', async (t) => {
+test('invalid arguments give exit code 2 and a one-line error', async (t) => {
   const cases: readonly (readonly [string[], string])[] = [
     [['--foo'], "xcatha-setup: unknown option '--foo': see xcatha-setup --help\n"],
     [['remoev'], 'xcatha-setup: there is no command "remoev": see xcatha-setup --help\n'],
@@ -26,11 +26,11 @@ test('wrong words get exit code 2 and one clear line each', async (t) => {
   for (const [args, line] of cases) t.same(runSetup(...args), { status: 2, stdout: '', stderr: line });
 });
 
-/** What an administrator types who makes no mistake. */
-const rightWords = ['-p', '/shared/xcat', '-i', 'eth0', '-v', '10.88.0.100', '-n', 'xcatmn'];
+/** A valid command line. */
+const validArguments = ['-p', '/shared/xcat', '-i', 'eth0', '-v', '10.88.0.100', '-n', 'xcatmn'];
 
-/** Wrong words, each after all that is right or in place of it. */
-const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] = [
+/** Invalid arguments, each added to the valid command line or replacing part of it. */
+const invalidArguments: readonly (readonly [words: readonly string[], why: RegExp])[] = [
   [['-v', ''], /--vip "" must not be empty/],
   [['-v', 'fd00::100'], /is an IPv6 address/],
   [['-v', '127.0.0.1'], /not a loopback one/],
@@ -81,20 +81,20 @@ const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] 
   [['generate', '--format', 'yaml'], /yaml/],
 ];
 
-test('each wrong value is refused by its text alone, in one line that says what', async (t) => {
-  for (const [words, why] of wrongWords) {
-    const { status, stderr } = runSetup(...withWords(words));
+test('each invalid value is refused with a one-line reason before the host is examined', async (t) => {
+  for (const [words, why] of invalidArguments) {
+    const { status, stderr } = runSetup(...withArguments(words));
     t.equal(status, 2, words.join(' '));
     t.match(stderr, why);
     t.match(stderr, /^xcatha-setup: .*\n$/, 'one line');
   }
 });
 
-function withWords(words: readonly string[]): string[] {
+function withArguments(words: readonly string[]): string[] {
   const [flag = '', value = '', ...more] = words;
-  const at = rightWords.indexOf(flag);
-  if (at >= 0) return [...rightWords.toSpliced(at + 1, 1, value), ...more];
-  return flag.startsWith('-') ? [...rightWords, ...words] : [...words];
+  const at = validArguments.indexOf(flag);
+  if (at >= 0) return [...validArguments.toSpliced(at + 1, 1, value), ...more];
+  return flag.startsWith('-') ? [...validArguments, ...words] : [...words];
 }
 
 test('the help begins with the four options that every pair needs, and only general ones have no group', async (t) => {

@@ -20,7 +20,7 @@ test('a restore names the nodes that would be installed again', async (t) => {
   t.match(await warning('many'), 'boot: cn[1-5]; ');
 });
 
-test('the plan finds them in the backup, or on the storage if that is kept', async (t) => {
+test('the plan finds the nodes to be reinstalled in the backup, or on the storage if its boot files are kept', async (t) => {
   const top = t.testdir({
     '.xcatha': { luggage: { 'site.json': '{"tftpDirectory":"/tftp"}' } },
     tftp: {

@@ -10,7 +10,7 @@ import { writeFiles } from '../lived-in-files';
 
 const stop = new AbortController().signal;
 
-test('rows are counted however the text is divided', async (t) => {
+test('the CSV row count does not depend on chunk boundaries', async (t) => {
   const text = '#key,value\r\n"a","two\nlines, ""quoted"""\r\n\r\n"b",\n\n"c","ä"';
   for (const size of [1, 2, 7, 100]) {
     const scan = new CsvScan();
@@ -19,7 +19,7 @@ test('rows are counted however the text is divided', async (t) => {
   }
 });
 
-test('a dump is checked in less memory than it has', async (t) => {
+test('a dump larger than the heap limit can be checked', async (t) => {
   const directory = t.testdir({ 'site.csv': '#key\n"master"\n', 'policy.csv': '#priority\n"1"\n' });
   writeFileSync(join(directory, 'nodelist.csv'), `#node,groups\n${'"cn000001","compute,all"\n'.repeat(1_200_000)}`);
   const script = 'require(process.argv[1]).openSource(process.argv[2]).then(({ path }) => console.log(path))';
@@ -33,7 +33,7 @@ test('a dump is checked in less memory than it has', async (t) => {
   t.equal(execFileSync(process.execPath, words, { encoding: 'utf8' }), `${directory}\n`);
 });
 
-test('more boot files than fit into the arguments of a command', async (t) => {
+test('backup and restore handle more boot files than fit on a command line', async (t) => {
   const top = t.testdir();
   // Long names instead of 100,000 nodes: 9 MB, above the kernel's highest limit.
   const tftp = join(top, ...Array(6).fill('d'.repeat(250)));

@@ -86,7 +86,7 @@ test("a restore never writes to the node's own disk, and says how to get the sto
   t.match(refusal({ storage, cluster: await clusterOf() }), /runs on mn2 with its data/);
 });
 
-test("a backup's options are valid ones of the set-up", async (t) => {
+test('the options saved in a backup are valid set-up options', async (t) => {
   const extraVips = ['10.1.0.100/24,eth1,xcatmn-bmc', 'fd00::100/64,eth0'];
   const saved = optionsOfPair(
     requestedSettings({ ...options, extraVips }),
@@ -101,7 +101,7 @@ test("a backup's options are valid ones of the set-up", async (t) => {
     fstype: 'xfs',
     drbdAddresses,
   });
-  t.notOk(saved.device, 'the DRBD device is no --device');
+  t.notOk(saved.device, 'the DRBD device is not saved as --device');
 });
 
 test('a restore names the units, paths and addresses of the backup that the pair will not have', async (t) => {

@@ -29,7 +29,7 @@ function hostAndBackup(t: Test) {
   return { host, staging, copies, picture, limits, since: new Date(Date.now() - 60_000).toISOString() };
 }
 
-test('files are put back with a copy of what they replace, and a rollback undoes that', async (t) => {
+test('a restore keeps a copy of each file that it replaces, and a rollback undoes the restore', async (t) => {
   const { host, staging, copies, picture, limits, since } = hostAndBackup(t);
   const before = picture();
   const changes = await changesFor(staging, limits);

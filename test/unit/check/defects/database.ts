@@ -1,7 +1,7 @@
 import type { CheckFacts } from '../../../../lib/check/inspect';
 import type { Defect } from './edits';
 
-/** What else is said of the sample, which is on SQLite, where its group has a server. */
+/** Other checks that report a mismatch when the SQLite sample's group is given a database server. */
 const others = ['data-set', 'nodes-agree', 'database-cfgloc', 'xcatd-answers'];
 
 function onMariadb({ settings }: CheckFacts): Partial<CheckFacts> {

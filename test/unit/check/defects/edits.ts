@@ -2,7 +2,7 @@ import type { CheckFacts } from '../../../../lib/check/inspect';
 import type { Tables } from '../../../../lib/site/facts/xcat';
 import type { Edits } from '../samples';
 
-/** Something that is wrong, and the check that names it. */
+/** A defect, and the check that reports it. */
 export interface Defect {
   readonly id: string;
   readonly state: 'warning' | 'problem';
@@ -71,7 +71,7 @@ export function goodAddresses(): Partial<CheckFacts> {
   };
 }
 
-/** The first and the third member change places. */
+/** Moves xcat-vip behind xcat-db in the group. */
 export function swapped(cib: string): string {
   const [vip = ''] = /<primitive id="xcat-vip".*?<\/primitive>/s.exec(cib) ?? [];
   const [db = ''] = /<primitive id="xcat-db".*?<\/primitive>/s.exec(cib) ?? [];

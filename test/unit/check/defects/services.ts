@@ -25,7 +25,7 @@ function withUnit(local: object, { role = 'Started', constraints = unitOrder + u
   };
 }
 
-/** What can start a unit beside the cluster. */
+/** Facts in which something other than the cluster can start a unit. */
 function startedBy(kind: keyof StarterFacts, name: string, found: Partial<Starters>) {
   const none = { enabled: [], links: [], isEnabledScript: false, sockets: [], activeTriggers: [], others: [] };
   return { starters: { known: { managed: [], site: [], [kind]: [{ name, ...none, ...found }] } } };

@@ -49,7 +49,7 @@ const holder = {
   unit: 'dnsmasq',
 } as const;
 
-/** The reasons against a passive node that is well but for `changes`, and the questions that were asked for them. */
+/** Tests a passive node that is healthy except for `changes`. Returns why it is not ready, and which facts were queried. */
 async function tested(changes: Partial<TestFacts> = {}) {
   const look: TestFacts = {
     ...(await passiveLook()),
@@ -77,14 +77,14 @@ async function tested(changes: Partial<TestFacts> = {}) {
   return { asked, reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
 }
 
-test('a healthy node is ready, and neither the database nor the virtual address is asked', async (t) => {
+test('a healthy node is ready, and neither the database nor the virtual address is queried', async (t) => {
   const { reasons, asked } = await tested();
   t.same(reasons, []);
   t.same(
     asked.filter((name) => /database|tables|xcatd|otherHolder|owners/.test(name)),
     [],
   );
-  t.equal(new Set(asked).size, asked.length, 'each question once');
+  t.equal(new Set(asked).size, asked.length, 'each fact is queried once');
 });
 
 test("DRBD's fence-peer handler is examined on the node that would need it", async (t) => {
@@ -92,7 +92,7 @@ test("DRBD's fence-peer handler is examined on the node that would need it", asy
   t.match((await tested({ cluster })).reasons, [/^drbd-settings: the host name is mn1.example.org/]);
 });
 
-test('what only the active node lacks is no reason', async (t) => {
+test('files and settings that only the active node lacks do not affect readiness', async (t) => {
   const active = { node: 'mn2', forwarding: { 'net.ipv4.ip_forward': '0' } };
   const lacking = { synclists: {}, plugins: {}, credentials: {} };
   t.same((await tested({ comparison: comparison(active, lacking) })).reasons, []);
@@ -146,7 +146,7 @@ test('each fault gives one reason', async (t) => {
   }
 });
 
-test('what does not hinder a takeover is no reason', async (t) => {
+test('conditions that cannot hinder a takeover do not affect readiness', async (t) => {
   const harmless = [{ address: '127.0.0.53' }, { nic: 'virbr0' }, { unit: 'xcatd' }].map((one) => ({
     ...holder,
     ...one,
@@ -157,12 +157,12 @@ test('what does not hinder a takeover is no reason', async (t) => {
   t.same((await tested({ exchanged: { ...exchanged, unansweredSeconds: 200 } })).reasons, []);
 });
 
-test('what the active node could not find out is named as not tested', async (t) => {
+test('requirements that the active node could not determine are listed as not tested', async (t) => {
   t.same(unknownNeeds({ ...needs, modules: [], locales: [] }), []);
   t.same(unknownNeeds({ ...needs, locales: [], owners: undefined }), ['Perl modules', 'the owners of shared files']);
 });
 
-test('the time that an answer takes is no difference between the clocks', async (t) => {
+test('response time is not counted as clock offset', async (t) => {
   t.same(
     [100, 130, 160, 20, 500].map((other) => minimumClockOffset(100, 160, other)),
     [0, 0, 0, 80, -340],
@@ -194,7 +194,7 @@ test('a test is due after its period, sooner after a fault, and at once on deman
   t.ok(isTestDue(good, ['a', 'new'], 1001));
 });
 
-test('a verdict counts until it is stale, and a missing one is a fault only where one was due', async (t) => {
+test('a verdict is valid until it is stale, and a missing one is reported only if it was due', async (t) => {
   const recorded = await clusterOf();
   const start = Math.max(...operations(recorded.cib).map(({ ended }) => ended));
   const judged = (

@@ -8,10 +8,10 @@ import { epochSecondsOf } from '../../../../lib/pacemaker/time';
 import { parseSituation } from '../../crm-mon';
 import { recorded } from '../samples';
 
-// The recorded log has the time of its node.
+// The recorded log's timestamps are in its node's time zone.
 process.env.TZ = 'UTC';
 
-function operated(node: string, task: string, since: number, changes: Partial<OperationRecord> = {}): OperationRecord {
+function operation(node: string, task: string, since: number, changes: Partial<OperationRecord> = {}): OperationRecord {
   return { node, resource: 'xcat-vip', task, interval: 0, code: 0, reason: '', since, ended: since + 1, ...changes };
 }
 
@@ -25,7 +25,7 @@ const fenced: FencingEvent = {
 };
 const at = epochSecondsOf(fenced.at) + 2;
 
-test('a node was fenced: as recorded', async (t) => {
+test('the last move of a recorded cluster is attributed to its fencing', async (t) => {
   const { fencing } = await parseSituation(recorded('crm_mon-fenced.xml'));
   const move = lastMove(operations(await parseCib(recorded('cib-fenced.xml'))), fencing, 'mn1');
   t.match(move, {
@@ -35,72 +35,76 @@ test('a node was fenced: as recorded', async (t) => {
   });
 });
 
-test('an administrator had it fenced, or it was long ago, or failed', async (t) => {
-  const history = [operated('mn1', 'start', at)];
+test('fencing by an administrator explains a move, but old or failed fencing does not', async (t) => {
+  const history = [operation('mn1', 'start', at)];
   t.match(lastMove(history, [fenced], 'mn1')?.why, /stonith_admin asked for it/);
-  t.equal(lastMove([operated('mn1', 'start', at + 3600)], [fenced], 'mn1')?.from, undefined);
+  t.equal(lastMove([operation('mn1', 'start', at + 3600)], [fenced], 'mn1')?.from, undefined);
   t.equal(lastMove(history, [{ ...fenced, status: 'failed' }], 'mn1')?.from, undefined);
 });
 
 test('stonith_admin --confirm is not given as the cause of a move', async (t) => {
   const lost = { what: 'lost', subject: 'mn2', at: at - 1800, exact: true } as const;
-  const move = lastMove([operated('mn1', 'start', at)], [{ ...fenced, by: 'a human' }], 'mn1', [lost]);
+  const move = lastMove([operation('mn1', 'start', at)], [{ ...fenced, by: 'a human' }], 'mn1', [lost]);
   t.match(move?.why, /^mn2 was confirmed to be off by an administrator \(.*\): the cluster had lost it$/);
 });
 
-test('a node was fenced, and the group has been moved twice since: the last move is none of the fencing', async (t) => {
-  const history = [operated('mn2', 'stop', at + 118), operated('mn1', 'start', at + 120)];
+test('a fencing does not explain the last move if the group has moved twice since', async (t) => {
+  const history = [operation('mn2', 'stop', at + 118), operation('mn1', 'start', at + 120)];
   t.match(lastMove(history, [fenced], 'mn1'), { at: at + 120, from: 'mn2', why: /^cause unknown: .*stopped cleanly/ });
-  const failedHere = operated('mn1', 'monitor', at + 60, { resource: 'xcat-db', code: 1 });
-  t.match(lastMove([failedHere, operated('mn1', 'start', at + 70)], [fenced], 'mn1'), {
+  const failedHere = operation('mn1', 'monitor', at + 60, { resource: 'xcat-db', code: 1 });
+  t.match(lastMove([failedHere, operation('mn1', 'start', at + 70)], [fenced], 'mn1'), {
     from: 'mn1',
     why: 'restarted in place: monitor of xcat-db failed on mn1: return code 1',
   });
-  t.equal(lastMove([operated('mn1', 'start', at + 600)], [fenced], 'mn1')?.from, undefined, 'not shortly before');
+  t.equal(
+    lastMove([operation('mn1', 'start', at + 600)], [fenced], 'mn1')?.from,
+    undefined,
+    'the fencing was too long before the start',
+  );
 });
 
-test('a node that was back before the start did not lose the group to it', async (t) => {
-  const probe = operated('mn2', 'monitor', at + 88, { code: 7 });
-  t.match(lastMove([probe, operated('mn1', 'start', at + 90)], [fenced], 'mn1'), {
+test('a fencing does not explain a start if the fenced node had already rejoined', async (t) => {
+  const probe = operation('mn2', 'monitor', at + 88, { code: 7 });
+  t.match(lastMove([probe, operation('mn1', 'start', at + 90)], [fenced], 'mn1'), {
     from: undefined,
     why: /^cause unknown/,
   });
 });
 
-test('it was fenced because a stop had failed there', async (t) => {
-  const stop = operated('mn2', 'stop', at - 60, { code: 1, reason: 'it hangs' });
-  const history = [stop, operated('mn1', 'start', at)];
+test('a failed stop is given as the cause of the fencing that followed it', async (t) => {
+  const stop = operation('mn2', 'stop', at - 60, { code: 1, reason: 'it hangs' });
+  const history = [stop, operation('mn1', 'start', at)];
   const lost = { what: 'lost', subject: 'mn2', at: at - 3, exact: true } as const;
-  const told = lastMove(history, [fenced], 'mn1', [lost]);
-  t.match(told?.why, /^mn2 was fenced/);
-  t.match(told?.course.slice(0, 2), [{ event: 'failed' }, { event: 'fenced' }]);
+  const reported = lastMove(history, [fenced], 'mn1', [lost]);
+  t.match(reported?.why, /^mn2 was fenced/);
+  t.match(reported?.course.slice(0, 2), [{ event: 'failed' }, { event: 'fenced' }]);
   const byCluster = { ...fenced, client: 'pacemaker-controld' };
   t.match(lastMove(history, [byCluster], 'mn1', [lost])?.why, /: stop of xcat-vip failed on mn2: it hangs$/);
 });
 
-test('a parameter was changed since: the cluster writes a reload down as a start', async (t) => {
-  const member = (resource: string, since: number) => operated('mn1', 'start', since, { resource });
+test('a reload, which Pacemaker records as a start, is not taken for a move', async (t) => {
+  const member = (resource: string, since: number) => operation('mn1', 'start', since, { resource });
   const since = [member('xcat-shareddata', at + 1), member('xcat-db', at + 2), member('xcat-services', at + 4)];
-  const history = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at + 500), ...since];
-  const told = lastMove(history, [], 'mn1');
-  t.match(told, { at: at + 1, from: 'mn2', to: 'mn1', why: /^cause unknown: .*stopped cleanly/ });
-  t.equal(courseText(told), 'asked 0 → stopped 1 → data 12 → database 13 → DNS 15 → xcatd 15 → address ?');
-  const logged = operated('mn1', 'start', at);
-  t.match(lastMove([...history, logged], [], 'mn1'), { at, from: 'mn2' }, 'the log knows the true start');
+  const history = [operation('mn2', 'stop', at - 10), operation('mn1', 'start', at + 500), ...since];
+  const reported = lastMove(history, [], 'mn1');
+  t.match(reported, { at: at + 1, from: 'mn2', to: 'mn1', why: /^cause unknown: .*stopped cleanly/ });
+  t.equal(courseText(reported), 'asked 0 → stopped 1 → data 12 → database 13 → DNS 15 → xcatd 15 → address ?');
+  const logged = operation('mn1', 'start', at);
+  t.match(lastMove([...history, logged], [], 'mn1'), { at, from: 'mn2' }, 'the log has the time of the real start');
   t.match(courseText(lastMove([...history, logged], [], 'mn1')), /^asked 0 → stopped 1 → address 11 → data 12 /);
 });
 
-test('it was stopped cleanly on the other node', async (t) => {
-  const history = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
+test('a clean stop on the other node shortly before the start is reported as a move from that node', async (t) => {
+  const history = [operation('mn2', 'stop', at - 10), operation('mn1', 'start', at)];
   t.match(lastMove(history, [], 'mn1'), { at, from: 'mn2', to: 'mn1', why: /^cause unknown: .*stopped cleanly/ });
-  t.equal(lastMove([operated('mn2', 'stop', at - 4000), operated('mn1', 'start', at)], [], 'mn1')?.from, undefined);
-  t.equal(lastMove([operated('mn2', 'stop', at + 5), operated('mn1', 'start', at)], [], 'mn1')?.from, undefined);
+  t.equal(lastMove([operation('mn2', 'stop', at - 4000), operation('mn1', 'start', at)], [], 'mn1')?.from, undefined);
+  t.equal(lastMove([operation('mn2', 'stop', at + 5), operation('mn1', 'start', at)], [], 'mn1')?.from, undefined);
 });
 
-test('it was to move, a start failed there, and it came back', async (t) => {
-  const last = (task: string, since: number) => operated('mn2', task, since, { resource: 'xcat-services' });
-  const back = [operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
-  const failed = operated('mn2', 'start', at - 20, { resource: 'xcat-db', code: 1, reason: 'no room [db-disk-full]' });
+test('a group that returns after a failed start on the other node is not reported as moved from there', async (t) => {
+  const last = (task: string, since: number) => operation('mn2', task, since, { resource: 'xcat-services' });
+  const back = [operation('mn2', 'stop', at - 10), operation('mn1', 'start', at)];
+  const failed = operation('mn2', 'start', at - 20, { resource: 'xcat-db', code: 1, reason: 'no room [db-disk-full]' });
   const never = last('stop', at - 5000);
   t.match(lastMove([...back, never, failed], [], 'mn1'), {
     from: undefined,
@@ -108,45 +112,53 @@ test('it was to move, a start failed there, and it came back', async (t) => {
     why: 'start of xcat-db failed on mn2: no room [db-disk-full]',
   });
   const cleaned = lastMove([...back, last('monitor', at + 60)], [], 'mn1');
-  t.match(cleaned, { from: undefined, why: /^cause unknown/ }, 'when that has been cleaned up');
-  t.match(lastMove([...back, last('stop', at - 12)], [], 'mn1'), { from: 'mn2', why: /cleanly/ }, 'it was there');
+  t.match(cleaned, { from: undefined, why: /^cause unknown/ }, 'after a resource cleanup');
+  t.match(
+    lastMove([...back, last('stop', at - 12)], [], 'mn1'),
+    { from: 'mn2', why: /cleanly/ },
+    'the whole group had run on the other node',
+  );
 });
 
-test('a member had failed on the other node', async (t) => {
+test("a member's failure on the other node is given as the cause of the move", async (t) => {
   const failed = { resource: 'xcat-db', code: 1, reason: 'it does not run [db-down]' };
   const history = [
-    operated('mn2', 'monitor', at - 30, failed),
-    operated('mn2', 'monitor', at - 20, { resource: 'xcat-services', code: 190, reason: 'only degraded' }),
-    operated('mn2', 'stop', at - 10),
-    operated('mn1', 'start', at),
+    operation('mn2', 'monitor', at - 30, failed),
+    operation('mn2', 'monitor', at - 20, { resource: 'xcat-services', code: 190, reason: 'only degraded' }),
+    operation('mn2', 'stop', at - 10),
+    operation('mn1', 'start', at),
   ];
   t.equal(lastMove(history, [], 'mn1')?.why, 'monitor of xcat-db failed on mn2: it does not run [db-down]');
-  const bare = [operated('mn2', 'start', at - 30, { code: 5 }), operated('mn1', 'start', at)];
+  const bare = [operation('mn2', 'start', at - 30, { code: 5 }), operation('mn1', 'start', at)];
   t.equal(lastMove(bare, [], 'mn1')?.why, 'start of xcat-vip failed on mn2: return code 5');
 });
 
-test('it was restarted in place', async (t) => {
-  const history = [operated('mn1', 'monitor', at - 5, { code: 1, reason: 'gone' }), operated('mn1', 'start', at)];
+test('a start after a failure on the same node is reported as a restart in place', async (t) => {
+  const history = [operation('mn1', 'monitor', at - 5, { code: 1, reason: 'gone' }), operation('mn1', 'start', at)];
   t.match(lastMove(history, [], 'mn1'), {
     from: 'mn1',
     why: 'restarted in place: monitor of xcat-vip failed on mn1: gone',
   });
 });
 
-test('it was restarted in place, shortly after a move', async (t) => {
-  const failed = (since: number) => operated('mn1', 'monitor', since, { code: 1, reason: 'gone' });
-  const moved = [operated('mn2', 'stop', at - 600), operated('mn1', 'start', at)];
+test('a restart in place shortly after a move is reported as a restart', async (t) => {
+  const failed = (since: number) => operation('mn1', 'monitor', since, { code: 1, reason: 'gone' });
+  const moved = [operation('mn2', 'stop', at - 600), operation('mn1', 'start', at)];
   t.match(lastMove([...moved, failed(at - 5)], [], 'mn1'), { from: 'mn1', why: /^restarted in place: .* gone$/ });
-  t.match(lastMove([...moved, failed(at - 700)], [], 'mn1'), { from: 'mn2', why: /cleanly/ }, 'not what failed before');
+  t.match(
+    lastMove([...moved, failed(at - 700)], [], 'mn1'),
+    { from: 'mn2', why: /cleanly/ },
+    'a failure before the move is ignored',
+  );
 });
 
-test('nothing is remembered', async (t) => {
-  t.match(lastMove([operated('mn1', 'start', at)], [], 'mn1'), { from: undefined, why: /^cause unknown/ });
+test('without earlier history the cause is unknown, and without a successful start there is no move', async (t) => {
+  t.match(lastMove([operation('mn1', 'start', at)], [], 'mn1'), { from: undefined, why: /^cause unknown/ });
   t.equal(lastMove([], [], 'mn1'), undefined);
-  t.equal(lastMove([operated('mn1', 'start', at, { code: 1 })], [], 'mn1'), undefined);
+  t.equal(lastMove([operation('mn1', 'start', at, { code: 1 })], [], 'mn1'), undefined);
 });
 
-test('times as different releases of crm_mon write them', async (t) => {
+test('the time formats of different crm_mon releases are parsed', async (t) => {
   const wanted = Date.UTC(2026, 10, 25, 3, 0, 5) / 1000;
   for (const text of [
     '2026-11-25 03:00:05Z',
@@ -159,8 +171,8 @@ test('times as different releases of crm_mon write them', async (t) => {
   t.ok(Number.isNaN(epochSecondsOf('')));
 });
 
-/** The last move as mn1 told of it at a time of that day, by its log alone; Pacemaker 2.1.5. */
-function toldAt(time: string, active: string, fencing: readonly FencingEvent[] = []): LastMove | undefined {
+/** The last move as mn1 would report it at `time`, from its recorded log alone (Pacemaker 2.1.5). */
+function lastMoveAt(time: string, active: string, fencing: readonly FencingEvent[] = []): LastMove | undefined {
   const lines = recorded('pacemaker.log').split('\n');
   const until = lines.filter((line) => (/ (\d\d:\d\d:\d\d)/.exec(line)?.[1] ?? '') <= time);
   const names = new Map([
@@ -176,7 +188,7 @@ function courseText(move: LastMove | undefined): string {
   return (move?.course ?? []).map(({ event }, at) => `${event} ${seconds[at] ?? '?'}`).join(' → ');
 }
 
-test('why and what took how long, by the log of a day', async (t) => {
+test('the cause and timeline of each move are derived from a recorded log', async (t) => {
   const lost = { target: 'mn2', action: 'reboot', status: 'success', by: 'mn1', client: 'pacemaker-controld' };
   const rows: readonly [when: string, active: string, from: string | undefined, why: RegExp, course: string][] = [
     [
@@ -230,17 +242,17 @@ test('why and what took how long, by the log of a day', async (t) => {
     ],
   ];
   for (const [when, active, from, why, course] of rows) {
-    const move = toldAt(when, active, when < '12:54' ? [] : [{ ...lost, at: '2026-12-17 12:54:41Z' }]);
+    const move = lastMoveAt(when, active, when < '12:54' ? [] : [{ ...lost, at: '2026-12-17 12:54:41Z' }]);
     t.match(move?.why, why, when);
     t.equal(move?.from, from, when);
     t.equal(courseText(move), course, when);
   }
 });
 
-test('a member that was restarted since: nobody remembers when it was up first', async (t) => {
-  const member = (resource: string, since: number) => operated('mn1', 'start', since, { resource });
+test('the timeline has no time for a member that was restarted after the move', async (t) => {
+  const member = (resource: string, since: number) => operation('mn1', 'start', since, { resource });
   const starts = [member('xcat-shareddata', at + 1), member('xcat-network', at + 2), member('xcat-db', at + 2)];
-  const history = [operated('mn2', 'stop', at - 4), operated('mn1', 'start', at), ...starts];
+  const history = [operation('mn2', 'stop', at - 4), operation('mn1', 'start', at), ...starts];
   const late = member('xcat-services', at + 3600);
   t.equal(
     courseText(lastMove([...history, late], [], 'mn1')),
@@ -248,50 +260,50 @@ test('a member that was restarted since: nobody remembers when it was up first',
   );
 });
 
-test('an administrator restarts it in place', async (t) => {
-  const history = [operated('mn1', 'start', at + 2), operated('mn1', 'stop', at)];
+test('a stop and start without a failure is reported as a restart in place with unknown cause', async (t) => {
+  const history = [operation('mn1', 'start', at + 2), operation('mn1', 'stop', at)];
   t.match(lastMove(history, [], 'mn1'), { from: 'mn1', why: /^restarted in place: cause unknown/ });
 });
 
-test('the first start follows the registration, also after a removal', async (t) => {
+test('a start after the registration is reported as the first start, also after a removal', async (t) => {
   const line =
     'Nov 25 04:06:20.108 mn1 pacemaker-based     [77] (log_info) \tinfo: ++ /cib/configuration/resources:  <group id="g-xcat"/>';
   const { notices } = parseLog(line, new Map(), new Date('2026-11-26'));
-  const first = [operated('mn1', 'stop', at - 40), operated('mn1', 'start', at)];
+  const first = [operation('mn1', 'stop', at - 40), operation('mn1', 'start', at)];
   t.match(lastMove(first, [], 'mn1', notices), { from: undefined, why: 'first start after the set-up' });
-  const withNetwork = [...first, operated('mn1', 'start', at + 2, { resource: 'xcat-network' })];
+  const withNetwork = [...first, operation('mn1', 'start', at + 2, { resource: 'xcat-network' })];
   t.notOk(
     lastMove(withNetwork, [], 'mn1', notices)?.course.some(({ event }) => event === 'DNS'),
     'named starts later than its resource',
   );
-  const moved = [...first, operated('mn1', 'stop', at + 60), operated('mn2', 'start', at + 62)];
+  const moved = [...first, operation('mn1', 'stop', at + 60), operation('mn2', 'start', at + 62)];
   t.match(lastMove(moved, [], 'mn2', notices), { from: 'mn1', why: /stopped cleanly/ });
 });
 
-test('both hosts lost their power: what the log has from before that is not the cause', async (t) => {
+test('after both hosts lose power, earlier log entries are not given as the cause', async (t) => {
   const line =
     'Nov 25 04:06:20.108 mn1 pacemaker-controld  [81] (do_started) \tnotice: Pacemaker controller successfully started and accepting connections';
   const { notices } = parseLog(line, new Map(), new Date('2026-11-26'));
-  const earlier = [operated('mn2', 'stop', at - 140), operated('mn1', 'monitor', at - 80, { code: 1 })];
-  t.match(lastMove([...earlier, operated('mn1', 'start', at)], [], 'mn1', notices), {
+  const earlier = [operation('mn2', 'stop', at - 140), operation('mn1', 'monitor', at - 80, { code: 1 })];
+  t.match(lastMove([...earlier, operation('mn1', 'start', at)], [], 'mn1', notices), {
     from: undefined,
     why: /^cause unknown: .*Pacemaker started on this node \(2026-11-25 04:06:20\)/,
   });
-  const since = [operated('mn2', 'stop', at + 60), operated('mn1', 'start', at + 62)];
-  t.equal(lastMove([...earlier, ...since], [], 'mn1', notices)?.from, 'mn2', 'a later move is told as ever');
+  const since = [operation('mn2', 'stop', at + 60), operation('mn1', 'start', at + 62)];
+  t.equal(lastMove([...earlier, ...since], [], 'mn1', notices)?.from, 'mn2', 'a later move is reported normally');
 });
 
-test("the failure of a site's own group member is a cause, that of an unrelated resource is none", async (t) => {
-  const failure = operated('mn2', 'monitor', at - 60, { resource: 'ldap', interval: 10_000, code: 7 });
-  const slowStop = operated('mn2', 'stop', at - 58, { resource: 'ldap', ended: at - 11 });
-  const history = [failure, slowStop, operated('mn2', 'stop', at - 10), operated('mn1', 'start', at)];
+test("the failure of a site's own group member explains a move, but that of an unrelated resource does not", async (t) => {
+  const failure = operation('mn2', 'monitor', at - 60, { resource: 'ldap', interval: 10_000, code: 7 });
+  const slowStop = operation('mn2', 'stop', at - 58, { resource: 'ldap', ended: at - 11 });
+  const history = [failure, slowStop, operation('mn2', 'stop', at - 10), operation('mn1', 'start', at)];
   t.equal(lastMove(history, [], 'mn1', [], ['ldap'])?.why, 'monitor of ldap failed on mn2: return code 7');
   t.equal(lastMove(history, [], 'mn1')?.why, 'cause unknown: it was stopped cleanly on mn2');
 });
 
 test('only a constraint that leads away from the node explains a move', async (t) => {
   const why = (subject: string, from: string) =>
-    lastMove([operated(from, 'stop', at - 10), operated('mn1', 'start', at)], [], 'mn1', [
+    lastMove([operation(from, 'stop', at - 10), operation('mn1', 'start', at)], [], 'mn1', [
       { what: 'constraint', subject, at: at - 11, exact: true },
     ])?.why;
   t.match(why('cli-ban-g-xcat-on-mn2', 'mn2'), /^moved by an administrator/);
@@ -300,27 +312,27 @@ test('only a constraint that leads away from the node explains a move', async (t
 });
 
 test('after the fencing history is cleaned up, the log still has the fencing', async (t) => {
-  t.match(toldAt('12:56:00', 'mn1'), {
+  t.match(lastMoveAt('12:56:00', 'mn1'), {
     from: 'mn2',
     why: 'mn2 was fenced (reboot by mn1, 2026-12-17 12:54:41): the cluster had lost it',
   });
 });
 
 test('without any record of the fencing, the move before it is not given as the cause', async (t) => {
-  const left = [operated('mn1', 'monitor', at - 205, { code: 1 }), operated('mn1', 'stop', at - 200)];
-  const start = operated('mn1', 'start', at);
+  const left = [operation('mn1', 'monitor', at - 205, { code: 1 }), operation('mn1', 'stop', at - 200)];
+  const start = operation('mn1', 'start', at);
   t.match(lastMove([...left, start], [], 'mn1'), { from: undefined, why: /^cause unknown/ });
-  const quick = [operated('mn1', 'stop', at - 30), operated('mn2', 'start', at - 28), start];
+  const quick = [operation('mn1', 'stop', at - 30), operation('mn2', 'start', at - 28), start];
   t.match(lastMove(quick, [], 'mn1'), { from: undefined, why: /^cause unknown/ });
 });
 
-test('a node that was fenced for its unflushed writes was not lost first', async (t) => {
+test('a node fenced for unflushed writes is reported with that cause, not as lost', async (t) => {
   const reason = '[owned] mn2 may still write to the shared data; Pacemaker has been asked to fence it';
-  const request = operated('mn1', 'start', at - 20, { resource: 'xcat-shareddata', code: 1, reason });
+  const request = operation('mn1', 'start', at - 20, { resource: 'xcat-shareddata', code: 1, reason });
   const lost = { what: 'lost', subject: 'mn2', at: at - 3, exact: true } as const;
-  const stop = operated('mn1', 'stop', at - 18, { resource: 'xcat-shareddata' });
+  const stop = operation('mn1', 'stop', at - 18, { resource: 'xcat-shareddata' });
   const move = lastMove(
-    [request, stop, operated('mn1', 'start', at)],
+    [request, stop, operation('mn1', 'start', at)],
     [{ ...fenced, client: 'pacemaker-controld' }],
     'mn1',
     [lost],
@@ -330,56 +342,56 @@ test('a node that was fenced for its unflushed writes was not lost first', async
 
 test('during a takeover, the starts from an earlier time on that node do not count', async (t) => {
   const earlier = [
-    operated('mn1', 'start', at - 700),
-    operated('mn1', 'start', at - 695, { resource: 'xcat-services' }),
+    operation('mn1', 'start', at - 700),
+    operation('mn1', 'start', at - 695, { resource: 'xcat-services' }),
   ];
-  const between = [operated('mn2', 'start', at - 400), operated('mn2', 'stop', at - 5)];
+  const between = [operation('mn2', 'start', at - 400), operation('mn2', 'stop', at - 5)];
   t.equal(lastMove([...earlier, ...between], [], 'mn1'), undefined);
-  t.match(lastMove([...earlier, ...between, operated('mn1', 'start', at)], [], 'mn1'), { at, from: 'mn2' });
+  t.match(lastMove([...earlier, ...between, operation('mn1', 'start', at)], [], 'mn1'), { at, from: 'mn2' });
 });
 
 test('a request that the fencer has relayed names the failed stop, or no cause', async (t) => {
   const relayed = { ...fenced, client: 'pacemaker-fenced' };
   const lost = { what: 'lost', subject: 'mn2', at: at - 3, exact: true } as const;
   const why = (...history: OperationRecord[]) =>
-    lastMove([...history, operated('mn1', 'start', at)], [relayed], 'mn1', [lost])?.why;
+    lastMove([...history, operation('mn1', 'start', at)], [relayed], 'mn1', [lost])?.why;
   for (const resource of ['xcat-services', 'xcat-unit-web']) {
-    const stop = operated('mn2', 'stop', at - 10, { resource, code: 1, reason: 'it timed out' });
+    const stop = operation('mn2', 'stop', at - 10, { resource, code: 1, reason: 'it timed out' });
     t.match(why(stop), new RegExp(`: stop of ${resource} failed on mn2: it timed out$`));
   }
   t.match(why(), /\): cause unknown$/);
 });
 
-test("the scheduler's reason for a fencing goes before the loss of the node", async (t) => {
-  const told = (reason: string) => {
+test("the scheduler's reason for a fencing takes precedence over the loss of the node", async (t) => {
+  const reported = (reason: string) => {
     const log = [
       `Nov 25 04:06:20.108 mn1 pacemaker-schedulerd[80] (pe_fence_node) \twarning: Cluster node mn2 will be fenced: ${reason}`,
       'Nov 25 04:06:24.108 mn1 pacemaker-controld  [81] (update_peer_state_iter) \tnotice: Node mn2 state is now lost',
     ];
     const { notices } = parseLog(log.join('\n'), new Map(), new Date('2026-11-26'));
-    return lastMove([operated('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', notices);
+    return lastMove([operation('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', notices);
   };
-  t.match(told('fs-xcat failed there'), { from: 'mn2', why: /: fs-xcat failed there$/ });
-  t.match(told('peer is no longer part of the cluster'), { from: 'mn2', why: /: the cluster had lost it$/ });
-  t.equal(told('peer has not been seen by the cluster')?.from, undefined, 'it may not have been the active node');
+  t.match(reported('fs-xcat failed there'), { from: 'mn2', why: /: fs-xcat failed there$/ });
+  t.match(reported('peer is no longer part of the cluster'), { from: 'mn2', why: /: the cluster had lost it$/ });
+  t.equal(reported('peer has not been seen by the cluster')?.from, undefined, 'it may not have been the active node');
 });
 
-test('a node that is fenced because it has not joined was not lost', async (t) => {
+test('a node fenced because it never joined is not reported as lost', async (t) => {
   const notice = (what: 'began' | 'joined' | 'lost', subject: string, ago: number) =>
     ({ what, subject, at: at - ago, exact: true }) as const;
-  const told = (...notices: ReturnType<typeof notice>[]) =>
-    lastMove([operated('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', notices);
+  const reported = (...notices: ReturnType<typeof notice>[]) =>
+    lastMove([operation('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', notices);
   const [began, lost] = [notice('began', '', 200), notice('lost', 'mn2', 20)];
-  t.match(told(notice('joined', 'mn2', 5000), began, lost), { from: undefined, why: /: peer has not been seen/ });
-  t.match(told(notice('joined', 'mn2', 201), began, lost), { from: 'mn2', why: /: the cluster had lost it$/ });
+  t.match(reported(notice('joined', 'mn2', 5000), began, lost), { from: undefined, why: /: peer has not been seen/ });
+  t.match(reported(notice('joined', 'mn2', 201), began, lost), { from: 'mn2', why: /: the cluster had lost it$/ });
 });
 
 test('the fencing of a passive node is not the cause of a start', async (t) => {
-  const start = operated('mn1', 'start', at);
+  const start = operation('mn1', 'start', at);
   const joined = { what: 'began', subject: '', at: at + 100, exact: true } as const;
   const unknown = /^cause unknown/;
-  t.match(lastMove([operated('mn1', 'start', at - 5000), start], [fenced], 'mn1')?.why, unknown);
-  t.match(lastMove([start], [fenced], 'mn1', [joined])?.why, unknown, 'told by the node that has joined since');
-  const wasActive = [operated('mn2', 'start', at - 5000), start];
+  t.match(lastMove([operation('mn1', 'start', at - 5000), start], [fenced], 'mn1')?.why, unknown);
+  t.match(lastMove([start], [fenced], 'mn1', [joined])?.why, unknown, 'as seen by the node that has joined since');
+  const wasActive = [operation('mn2', 'start', at - 5000), start];
   t.equal(lastMove(wasActive, [fenced], 'mn1', [joined])?.from, 'mn2', 'its own log shows that it had the group');
 });
