@@ -7,7 +7,6 @@ import { describeDrill } from '../../lib/cli/drill';
 import { describePlan } from '../../lib/cli/plan';
 import { describeStatus } from '../../lib/cli/status';
 import { emptyLog } from '../../lib/cluster/state/log';
-import { plan } from '../../lib/setup/plan';
 import { checked, goodLook } from './check/samples';
 import { sampleContext } from './setup/samples';
 import { sourceTree } from './support';
@@ -59,13 +58,19 @@ test('the list of checks shows a warning as check prints it', async (t) => {
 test("the example plan has the set-up's steps, in their order and format", async (t) => {
   const example = exampleIn('docs/guide/setting-up.md');
   const steps = [...example.matchAll(/^ ?\d+\/\d+ (.*) \[(done|to do)\] ?(.*)\n((?: {8}.*\n)*)/gm)].map(
-    ([, title, state, detail, lines]) => ({
+    ([, title, state, found, lines]) => ({
       title,
-      finding: state === 'done' ? { state, detail } : { state: 'todo', plan: lines.match(/(?<=^ {8}).+/gm) },
+      finding: state === 'done' ? { state, found } : { state: 'todo', plan: lines.match(/(?<=^ {8}).+/gm) },
     }),
   );
   t.equal(example, describePlan(steps));
-  const context = sampleContext(join(t.testdir(), 'journal'), { ip: '10.0.0.100', directory: '/shared/xcat' });
+  const { plan } = t.mockRequire('../../lib/setup/plan', {
+    '../../lib/host/names/static-hostname': { staticHostname: () => 'mn1' },
+  });
+  const context = sampleContext(join(t.testdir(), 'journal'), {
+    address: { ip: '10.0.0.100' },
+    directory: '/shared/xcat',
+  });
   const shown = steps.map(({ title }) => title);
   t.same(
     shown,
