@@ -88,7 +88,8 @@ service is left running, and restores the node's own entries and key.`,
   actions: [
     { name: 'start', timeout: 1800 },
     { name: 'stop', timeout: 300 },
-    { name: 'monitor', timeout: 30, interval: 20, depth: 0 },
+    // The interval is short because only Pacemaker restarts a dead xcatd.
+    { name: 'monitor', timeout: 30, interval: 5, depth: 0 },
     { name: 'monitor', timeout: 60, interval: 60, depth: 10 },
     { name: 'reload-agent', timeout: 10 },
     { name: 'meta-data', timeout: 5 },

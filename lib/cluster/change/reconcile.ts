@@ -237,13 +237,20 @@ function mergeOperation(resource: string, wanted: Operation, live: readonly XmlE
     notes.changes.push(`add operation ${title} interval=${wanted.interval} timeout=${wanted.timeout}`);
     return wanted;
   }
-  const { id = wanted.id, interval = wanted.interval, timeout } = same.attributes;
+  const { id = wanted.id, interval: registered = wanted.interval, timeout } = same.attributes;
+  const interval = isFormerInterval(id, registered) ? wanted.interval : registered;
+  if (interval !== registered) notes.changes.push(`change ${title} interval from ${registered} to ${interval}`);
   if (interval !== wanted.interval) notes.kept.push(`${title} interval=${interval}`);
   if (timeout !== undefined && timeout !== wanted.timeout) notes.kept.push(`${title} timeout=${timeout}`);
   if (timeout === undefined) notes.changes.push(`set ${title} timeout=${wanted.timeout}`);
   const attributes = mergeSettings(wanted.attributes, same, 'instance_attributes', title, notes);
   const role = wanted.role && { role: same.attributes.role ?? wanted.role };
   return { id, name: wanted.name, interval, timeout: timeout ?? wanted.timeout, attributes, ...role };
+}
+
+/** Whether a monitor still has the interval that releases up to 0.3.0 registered. */
+function isFormerInterval(id: string, interval: string): boolean {
+  return /^xcat-(services|network)-monitor-20s$/.test(id) && interval === '20s';
 }
 
 /** Present settings stay, with their values and ids; missing ones are added. */

@@ -18,7 +18,7 @@
         <nvpair id="xcat-network-meta_attributes-resource-stickiness" name="resource-stickiness" value="0"/>
       </meta_attributes>
       <operations>
-        <op id="xcat-network-monitor-20s" name="monitor" interval="20s" timeout="30s">
+        <op id="xcat-network-monitor-5s" name="monitor" interval="5s" timeout="30s">
         </op>
         <op id="xcat-network-monitor-60s" name="monitor" interval="60s" timeout="60s">
           <instance_attributes id="xcat-network-monitor-60s-instance_attributes">
@@ -98,7 +98,7 @@
           <nvpair id="xcat-services-instance_attributes-except" name="except" value="network"/>
         </instance_attributes>
         <operations>
-          <op id="xcat-services-monitor-20s" name="monitor" interval="20s" timeout="30s">
+          <op id="xcat-services-monitor-5s" name="monitor" interval="5s" timeout="30s">
           </op>
           <op id="xcat-services-monitor-60s" name="monitor" interval="60s" timeout="60s">
             <instance_attributes id="xcat-services-monitor-60s-instance_attributes">
