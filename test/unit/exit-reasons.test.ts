@@ -32,7 +32,7 @@ function idsInCode(): Map<string, string> {
   return ids;
 }
 
-test('every exit reason is explained once in docs/exit-reasons.md, and none that is not there', async (t) => {
+test('docs/exit-reasons.md lists exactly the exit reasons in the code, each once', async (t) => {
   const rows = textOf('docs/exit-reasons.md')
     .split('\n')
     .filter((line) => line.startsWith('| `'))
@@ -53,7 +53,7 @@ test('every exit reason is explained once in docs/exit-reasons.md, and none that
   }
 });
 
-test('what is tried again by itself is so in the documents as in the program', async (t) => {
+test('docs/exit-reasons.md and the code agree on which failures are retried', async (t) => {
   const agents = textOf('docs/exit-reasons.md').split(/^## /m).slice(1, 6);
   const rows = agents.flatMap((section) => section.split('\n').filter((line) => line.startsWith('| `')));
   const marked = new Set<string>();
@@ -69,6 +69,6 @@ test('what is tried again by itself is so in the documents as in the program', a
   );
 });
 
-test('ids are words with hyphens', async (t) => {
+test('exit reason ids are lower-case and hyphenated', async (t) => {
   for (const id of idsInCode().keys()) t.match(id, /^[a-z]+(-[a-z]+)*$/);
 });

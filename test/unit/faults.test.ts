@@ -16,7 +16,7 @@ function tableOf(...rows: Partial<Fault>[]): string[] {
   return text.slice(text.indexOf('\n## ')).split('\n').filter(Boolean);
 }
 
-test('a section for each situation, a line for each agent, a column for each action, whatever the order of the rows', (t) => {
+test('the fault table has a section per situation, a row per agent and a column per action, in any input order', (t) => {
   const { id: _id, ...well } = fault;
   const lines = [
     '## It rains',
@@ -45,14 +45,14 @@ test('a section for each situation, a line for each agent, a column for each act
   t.end();
 });
 
-test('the same seen twice is one cell; a contradiction is an error', (t) => {
+test('identical records share one cell, and contradictory records are an error', (t) => {
   t.strictSame(tableOf({}, {}), tableOf({}));
   t.throws(() => tableOf({}, { code: 7 }), /it rains: xcat-db: monitor: 1 \[db-down\], and also 7 \[db-down\]/);
   t.throws(() => tableOf({}, { id: 'timeout' }), /and also 1 \[timeout\]/);
   t.end();
 });
 
-test('every reason has to be explained', (t) => {
+test('an exit reason that docs/exit-reasons.md lacks is an error', (t) => {
   t.throws(() => tableOf({ id: 'no-such-reason' }), /no-such-reason is not in docs\/exit-reasons.md/);
   t.end();
 });

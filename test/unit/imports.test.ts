@@ -93,7 +93,7 @@ function lineOf(folder: string): number {
   return layers.findIndex((line) => line.includes(folder));
 }
 
-test('every folder imports only from the lines below it', async (t) => {
+test('every folder imports only from lower layers', async (t) => {
   for (const file of shipped) {
     const from = folderOf(file);
     for (const imported of importsOf(file).ours) {

@@ -40,7 +40,7 @@ function pagesLinkedFrom(page: string): string[] {
   return pages.filter((other) => linksOf(page).some(({ target }) => target === other));
 }
 
-test('every link of the pages leads somewhere, also where they are installed', async (t) => {
+test('every link in the docs resolves, also in the installed copy', async (t) => {
   for (const page of pages) {
     for (const { link, target, anchor } of linksOf(page)) {
       t.ok(existsSync(join(sourceTree, target)) && installed.test(target), `${page}: ${link}`);
@@ -58,7 +58,7 @@ test('the README links to at most ten pages, and the table of contents to all', 
   );
 });
 
-test('the pages that the program, its units and the Makefile name are there', async (t) => {
+test('every page that the program, its units or the Makefile refer to exists', async (t) => {
   const files = [
     'Makefile',
     ...['agents', 'lib', 'packaging'].flatMap((folder) => filesBelow(folder, /\.\w+$|-alert$/)),
@@ -102,7 +102,7 @@ test('the lab gets the commands of the quick start with its own addresses', asyn
   t.throws(() => quickStart('Uninstall'), /quick-start.md has no commands below "Uninstall"/);
 });
 
-test('the sections that comments in the code cite are there', async (t) => {
+test('every section that a code comment cites exists', async (t) => {
   const sources = ['agents', 'lib', 'packaging', 'test'].flatMap((folder) => filesBelow(folder, /\.ts$/));
   for (const file of sources) {
     // A comment may break anywhere in a citation.

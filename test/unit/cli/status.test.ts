@@ -38,11 +38,11 @@ async function fencedCluster(): Promise<CheckFacts['cluster']> {
   return { known: { ...cluster, node: 'mn1', situation: await parseSituation(recorded('crm_mon-fenced.xml')) } };
 }
 
-test('the management node runs, after its other node was fenced', async (t) => {
+test('status shows the active node, the last move and the fencing after the peer was fenced', async (t) => {
   const fenced = await report({ cluster: await fencedCluster() });
   t.match(fenced, { state: 'running', thisNode: 'mn1', activeNode: 'mn1', address: '10.88.0.100', hostname: 'xcatmn' });
-  t.equal(fenced.since, fenced.members[0]?.since, 'since it came there');
-  t.ok((fenced.members[3]?.since ?? 0) > (fenced.since ?? 0), 'whatever was restarted since');
+  t.equal(fenced.since, fenced.members[0]?.since, 'the uptime counts from the start of the first member');
+  t.ok((fenced.members[3]?.since ?? 0) > (fenced.since ?? 0), 'a later restart of a member does not reset it');
   t.match(fenced.lastMove, { from: 'mn2', to: 'mn1' });
   const text = describeStatus(fenced, plain, now);
   t.match(
@@ -57,7 +57,7 @@ test('the management node runs, after its other node was fenced', async (t) => {
   t.match(describeStatus(fenced, coloured, now), /\x1b\[32mxcatmn/);
 });
 
-test('the last move has no time for DNS where named does not run, and a missing package is no clean status', async (t) => {
+test('the last move omits DNS if named does not run, and a missing package gives exit code 1', async (t) => {
   const cluster = await fencedCluster();
   const events = ({ lastMove }: StatusReport) => lastMove?.course.map(({ event }) => event);
   t.ok(events(await report({ cluster }))?.includes('DNS'));
@@ -95,7 +95,7 @@ test('a failure that "degraded" has overwritten in the CIB is shown from the log
 const stoppedByHand =
   '<meta_attributes id="by-hand"><nvpair id="role" name="target-role" value="Stopped"/></meta_attributes>';
 
-test('exit codes and words of what is not well', async (t) => {
+test('status reports each unhealthy state with its message and exit code', async (t) => {
   const good = await report();
   t.equal(statusCode(good), 0);
   t.notMatch(describeStatus(good, plain, now), /degraded|failed|note/);
@@ -150,12 +150,14 @@ test('exit codes and words of what is not well', async (t) => {
   t.equal(partly.state, 'partly');
   t.equal(statusCode(partly), 2);
 
-  const lame = await report({ services: { known: [{ name: 'http', units: ['apache2'], problem: 'no process' }] } });
-  t.equal(statusCode(lame), 1);
-  t.match(describeStatus(lame, plain, now), /\nservices +http +no process \(apache2\)\n/);
+  const serviceDown = await report({
+    services: { known: [{ name: 'http', units: ['apache2'], problem: 'no process' }] },
+  });
+  t.equal(statusCode(serviceDown), 1);
+  t.match(describeStatus(serviceDown, plain, now), /\nservices +http +no process \(apache2\)\n/);
 });
 
-test('what keeps the only other node from taking over is a note', async (t) => {
+test('status notes why the only other node cannot take over', async (t) => {
   const causes = [problem('mn1 is banned by the constraint noway', 'delete it')];
   const barred = await report({ forecast: lossForecast(await clusterOf(), {}, { missing: ['xcat-vip'], causes }) });
   t.same(notesOf(barred), ['the management node cannot fail over: mn1 is banned by the constraint noway: delete it']);
@@ -164,7 +166,7 @@ test('what keeps the only other node from taking over is a note', async (t) => {
   t.match(notesOf(unknown), [/^the management node may be unable to fail over: .*timed out/]);
 });
 
-test('shutdown-lock is a note, and a move whose lifetime has passed is none', async (t) => {
+test('status notes shutdown-lock, but not an expired move constraint', async (t) => {
   const lock = (text: string) => text.replace('name="dc-deadtime" value="2s"', 'name="shutdown-lock" value="true"');
   t.match(notesOf(await report({}, { cib: lock })), [/^shutdown-lock=true, so .* does not move/]);
   const expired = `<rsc_location id="cli-ban-g-xcat-on-mn1" rsc="g-xcat"><rule id="r" score="-INFINITY">
@@ -172,7 +174,7 @@ test('shutdown-lock is a note, and a move whose lifetime has passed is none', as
   t.same(notesOf(await report({}, { cib: (text) => text.replace('</constraints>', `${expired}$&`) })), []);
 });
 
-test('without a cluster it says so', async (t) => {
+test('status reports a cluster that is absent or does not answer', async (t) => {
   const down = await report({ cluster: { why: 'the cluster does not answer on this node' } });
   t.equal(statusCode(down), 2);
   t.match(describeStatus(down, plain, now), /is unknown: the cluster does not answer on this node\n/);
@@ -181,7 +183,7 @@ test('without a cluster it says so', async (t) => {
   t.equal(none.storageProblem, undefined);
 });
 
-test('storage that hangs, and an owner record that names another node', async (t) => {
+test('status reports hung storage, and an owner record that names another node', async (t) => {
   const hung = await report({ storage: { why: 'the storage under /shared/xcat hangs' } });
   t.equal(statusCode(hung), 1);
   t.match(describeStatus(hung, plain, now), /\ndata +the storage under \/shared\/xcat hangs\n/);
@@ -195,7 +197,7 @@ test('storage that hangs, and an owner record that names another node', async (t
   );
 });
 
-test('for machines: times in ISO 8601, nothing left out', async (t) => {
+test('status --json has every field, with times in ISO 8601', async (t) => {
   const parsed = JSON.parse(statusAsJson(await report({ cluster: await fencedCluster() }))) as Record<string, unknown>;
   t.match(parsed.since, /^2026-11-25T04:06:\d\d\.000Z$/);
   t.match(parsed.lastMove, { at: /^2026-11-25T/, from: 'mn2' });
@@ -203,12 +205,12 @@ test('for machines: times in ISO 8601, nothing left out', async (t) => {
   t.same(Object.keys(parsed).sort(), Object.keys(await report()).sort());
 });
 
-test('what an agent tries again is told while it does', async (t) => {
+test("status shows an agent's retry while it is in progress", async (t) => {
   const text = describeStatus(await report({}, {}, 'start named: try 1 of 5 failed: makedns timed out'), plain, now);
   t.match(text, /the agent on this node is retrying: start named: try 1 of 5 failed/);
 });
 
-test('a start that waits for an NFS lease is a note', async (t) => {
+test('status notes a start that waits for an NFS lease', async (t) => {
   const wait = 'xcat-db is waiting for the NFS server to release /etc/xcat';
   t.match(describeStatus(await report({}, {}, undefined, [wait]), plain, now), wait);
 });
@@ -216,7 +218,7 @@ test('a start that waits for an NFS lease is a note', async (t) => {
 const move =
   '<rsc_location id="cli-prefer-g-xcat" rsc="g-xcat" role="Started" node="mn1" score="INFINITY"/></constraints>';
 
-test("a move's own constraint is no leftover while it is under way", async (t) => {
+test('the constraint of a move in progress is not reported as left over', async (t) => {
   const cib = (text: string) => text.replace('</constraints>', move);
   const starting = (text: string) => text.replace(/(id="xcat-db"[^>]*) role="Started"/, '$1 role="Starting"');
   t.same(notesOf(await report({}, { cib, mon: starting })), ['a move to mn1 is under way (cli-prefer-g-xcat)']);
@@ -229,11 +231,11 @@ test("a move's own constraint is no leftover while it is under way", async (t) =
   ]);
 });
 
-test('a removal that was killed is named, with the command that goes on', async (t) => {
-  const parting = await report({ removing: { known: true } });
-  t.match(notesOf(parting), ['a removal on this node was interrupted: run xcatha-setup remove again']);
-  t.equal(statusCode(parting), 1);
-  t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'it is at work');
+test('an interrupted removal is reported with the command that resumes it', async (t) => {
+  const interrupted = await report({ removing: { known: true } });
+  t.match(notesOf(interrupted), ['a removal on this node was interrupted: run xcatha-setup remove again']);
+  t.equal(statusCode(interrupted), 1);
+  t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'no note while the removal is running');
 });
 
 test('a degraded result that a monitor has published in a node attribute counts where the resource runs', async (t) => {
@@ -259,14 +261,17 @@ test('while the group is leaving a node, the move that brought it there is not s
   };
   const stopping = await edited(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Stopping"');
   t.equal(stopping.lastMove, undefined);
-  t.ok((await edited(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"')).lastMove, 'it is arriving');
+  t.ok(
+    (await edited(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"')).lastMove,
+    'it is shown while the group is starting',
+  );
   const lost = await edited(/(<node name="mn1"[^>]*) unclean="false"/, '$1 unclean="true"');
   t.equal(lost.lastMove, undefined);
   t.equal(statusCode(lost), 2);
   t.match(describeStatus(lost, plain, now), /is unknown: it ran on mn1, which has failed and is not yet fenced\n/);
 });
 
-test('a service that is not up yet is no failure while the group is starting', async (t) => {
+test('a service that is not up yet is not reported as failed while the group is starting', async (t) => {
   const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'its main process is gone' }] } as const;
   const starting = (text: string) => text.replace(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"');
   const line = async (edits: Edits) => describeStatus(await report({ services } as never, edits), plain, now);
@@ -274,21 +279,21 @@ test('a service that is not up yet is no failure while the group is starting', a
   t.match(await line({}), /xcatd +its main process is gone/);
 });
 
-test('the readiness of the passive node, with its age, decides on the exit code', async (t) => {
-  const well = await report();
+test("the passive node's readiness is shown with its age and affects the exit code", async (t) => {
+  const healthy = await report();
   const ready = { node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] } as const;
   t.match(
-    describeStatus({ ...well, readiness: [ready] }, plain, now),
+    describeStatus({ ...healthy, readiness: [ready] }, plain, now),
     /\nreadiness +mn1 is ready to fail over \(tested 40 s ago\)\n/,
   );
-  t.equal(statusCode({ ...well, readiness: [ready] }), 0);
+  t.equal(statusCode({ ...healthy, readiness: [ready] }), 0);
   const reason = {
     id: 'standby-units',
     severity: 'problem',
     evidence: 'named is masked',
     remedy: 'unmask it',
   } as const;
-  const bad: StatusReport = { ...well, readiness: [{ ...ready, state: 'not-ready', reasons: [reason] }] };
+  const bad: StatusReport = { ...healthy, readiness: [{ ...ready, state: 'not-ready', reasons: [reason] }] };
   const text = describeStatus(bad, plain, now);
   t.match(text, /\nreadiness +mn1 is not ready \(tested 40 s ago\)\n +named is masked: unmask it\n/);
   t.notMatch(text, 'ready to fail over');
@@ -319,10 +324,10 @@ test('while a restore is unfinished, no node advises starting the group', async 
     t.notMatch(notes, start, what);
     t.match(notes, /continue.*xcatha-setup rollback/, what);
   }
-  t.match(notesOf(await report({}, edits)).join('\n'), start, 'with complete data it does');
+  t.match(notesOf(await report({}, edits)).join('\n'), start, 'with complete data, starting is advised');
 });
 
-test('a host that boots alone is told how to go on, and that this fences the other', async (t) => {
+test('on a host that boots alone, status explains how to proceed and warns that this fences the peer', async (t) => {
   const alone = {
     cib: (text: string) => text.replace('have-quorum="1"', 'have-quorum="0"'),
     mon: (text: string) =>

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { remedy, remedyLines, remedyText } from '../../../lib/cluster/remedy';
 
-test('several commands are each on a line, without the punctuation of the sentence', async (t) => {
+test('advice with several commands prints each on its own line, without punctuation', async (t) => {
   const advice = remedy`move it here first (${{ move: 'fs' }}, and when it has arrived ${{ clear: 'fs' }}, then ${{ command: 'sync' }}); never mount it (by hand)`;
   t.strictSame(remedyLines(advice, 'crm'), [
     'move it here first:',
@@ -17,7 +17,7 @@ test('several commands are each on a line, without the punctuation of the senten
   );
 });
 
-test('an action that takes several commands of one shell', async (t) => {
+test('an action that needs several pcs commands lists them all', async (t) => {
   const levels = { setLevels: [{ node: 'mn1', levels: [['a', 'b'], ['c']] }] };
   t.strictSame(remedyLines(levels, 'pcs'), ['  pcs stonith level add 1 mn1 a b', '  pcs stonith level add 2 mn1 c']);
   t.equal(remedyText(levels, 'pcs'), 'pcs stonith level add 1 mn1 a b and pcs stonith level add 2 mn1 c');

@@ -17,10 +17,10 @@ export function expected(name: string): string {
   return readFileSync(join(sourceTree, 'test', 'unit', 'cluster', 'expected', name), 'utf8');
 }
 
-/** The least that a site decides. */
+/** The required options only. */
 export const usual: GroupOptions = { ip: '10.0.0.100', directory: '/shared' };
 
-/** Everything that a site can decide, with values that need quoting; storage is a promotable clone; fencing is off; one node is kept off. */
+/** A model with every option, values that need quoting, a promotable clone as storage, no fencing, and one banned node. */
 export function fullModel(storage: Storage = { id: 'drbd-clone', promoted: true }): ClusterModel {
   const options = {
     ...usual,
@@ -56,16 +56,16 @@ export function cibText(more = '', constraints = '', config = ''): string {
 }
 
 /** What release 4ca9e03 set with every registration. */
-const haste = `<cluster_property_set id="cib-bootstrap-options">
+const tuningProperties = `<cluster_property_set id="cib-bootstrap-options">
   <nvpair id="h1" name="load-threshold" value="1000%"/><nvpair id="h2" name="transition-delay" value="50ms"/>
 </cluster_property_set>`;
 
-/** The same, read. */
+/** The parsed form of `cibText`, with the properties above. */
 export function cib(more = '', constraints = '', config = ''): Promise<Cib> {
-  return parseCib(cibText(more, constraints, `${haste}${config}`));
+  return parseCib(cibText(more, constraints, `${tuningProperties}${config}`));
 }
 
-/** What `cib` (the XML format) of a model puts into one section, to be put into a CIB. */
+/** The content of one section of a model rendered as XML, for insertion into a CIB. */
 export function sectionOf(xml: string, name: string): string {
   return new RegExp(`<${name}>(.*)</${name}>`, 's').exec(xml)?.[1] ?? '';
 }

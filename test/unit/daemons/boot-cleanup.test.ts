@@ -26,11 +26,11 @@ test('a service that the site runs itself is left alone', async (t) => {
   t.strictSame(await boot(t, files, ['pacemaker', 'goconserver']), [['goconserver'], ['goconserver']]);
 });
 
-test('so is a node that is not set up', async (t) => {
+test('boot cleanup changes nothing on a node that is not set up', async (t) => {
   const files = { '/var/lib/pacemaker/cib/cib.xml': cib };
   t.strictSame(await boot(t, files, ['pacemaker', ...services]), [services, services]);
 });
 
-test('and a node that boots without Pacemaker', async (t) => {
+test('boot cleanup changes nothing on a node that boots without Pacemaker', async (t) => {
   t.strictSame(await boot(t, setUp, services), [services, services]);
 });

@@ -35,8 +35,8 @@ test("a run whose parts use all their time ends before its unit's timeout", asyn
 
 test('a node that has just become active waits for the first request of the passive node', async (t) => {
   fakeClock(t);
-  const looksAfter = async (activeSeconds: number) => {
-    let looks = 0;
+  const pollsAfter = async (activeSeconds: number) => {
+    let polls = 0;
     const { runCompareTimer } = t.mockRequire(`${lib}/daemons/compare`, {
       [`${lib}/ocf/deadline`]: require(`${lib}/ocf/deadline`),
       'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
@@ -44,19 +44,19 @@ test('a node that has just become active waits for the first request of the pass
       [`${lib}/xcat/records/local-set`]: { isSetUp: () => true },
       [`${lib}/xcat/attached`]: { attachedSet: () => ({ since: 1000 }) },
       [`${lib}/readiness/cache`]: {
-        recallState: () => ({ activeSince: 1000, nodes: looks < 3 ? {} : { mn2: { id: 'a', uptime: 1000 } } }),
+        recallState: () => ({ activeSince: 1000, nodes: polls < 3 ? {} : { mn2: { id: 'a', uptime: 1000 } } }),
       },
       [`${lib}/readiness/messages`]: {
         readRequests: async () => {
-          looks++;
+          polls++;
           return new Map();
         },
       },
       [`${lib}/readiness/comparison/refresh`]: { refreshReport: async () => {} },
     });
     await runCompareTimer(() => {});
-    return looks;
+    return polls;
   };
-  t.equal(await looksAfter(8), 3);
-  t.equal(await looksAfter(600), 1, 'later runs do not wait');
+  t.equal(await pollsAfter(8), 3);
+  t.equal(await pollsAfter(600), 1, 'later runs do not wait');
 });

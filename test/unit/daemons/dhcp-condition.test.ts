@@ -42,13 +42,13 @@ const exceptions: Readonly<Record<string, (node: ReturnType<typeof passiveNode>)
 };
 
 for (const [situation, make] of Object.entries(exceptions)) {
-  test(`it may start if ${situation}`, async (t) => {
+  test(`DHCP may start if ${situation}`, async (t) => {
     make(passiveNode(t));
     t.equal(await dhcpConditionCode(t.fail), 0);
   });
 }
 
-test('where it may start, the same process corrects its configuration; a failure of that does not keep it from starting', async (t) => {
+test('the start condition corrects the DHCP configuration, and allows the start even if that fails', async (t) => {
   const node = machine(t, { files: { '/etc/hosts': '', '/etc/dhcp/dhcpd.conf': 'next-server 10.0.0.1;\n' } });
   await node.run(vip, 'start', { ip: '10.0.0.100', hostname: 'mn' });
   const said: string[] = [];

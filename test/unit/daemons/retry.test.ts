@@ -44,13 +44,13 @@ async function cleared(xml: string, later: number, earlier?: { count: number; at
   );
 }
 
-const eachItsOwn = ['xcat-vip on mn1 by mn1', 'xcat-vip on mn2 by mn2'];
+const clearedLocally = ['xcat-vip on mn1 by mn1', 'xcat-vip on mn2 by mn2'];
 
 test('while nothing is served, each node clears its transient failures after a pause', async (t) => {
   t.same(await cleared(noLink, 10), []);
-  t.same(await cleared(noLink, 20), eachItsOwn);
-  t.same(await cleared(noLink, 20, { count: 50, at: failedAt - 10 }), eachItsOwn, 'however often it was retried');
-  t.same(await cleared(noLink, -60), eachItsOwn, 'a wrong clock delays nothing');
+  t.same(await cleared(noLink, 20), clearedLocally);
+  t.same(await cleared(noLink, 20, { count: 50, at: failedAt - 10 }), clearedLocally, 'however often it was retried');
+  t.same(await cleared(noLink, -60), clearedLocally, 'a wrong clock delays nothing');
 });
 
 test('nothing is cleared where the cluster or an administrator wants no start', async (t) => {
@@ -68,15 +68,15 @@ test('nothing is cleared where the cluster or an administrator wants no start', 
   }
 });
 
-test('a permanent failure stays', async (t) => {
+test('a permanent failure is not cleared', async (t) => {
   t.same(await cleared(stateWith([], { mn2: 'xcat-vip [no-hostname]' }), 20), ['xcat-vip on mn1 by mn1']);
   const killed = edited(noLink, /exitreason="[^"]*"/g, 'exitreason=""');
-  t.same(await cleared(killed, 20), eachItsOwn, 'a killed action has no exit reason');
+  t.same(await cleared(killed, 20), clearedLocally, 'a killed action has no exit reason');
 });
 
 test('the fail count decides, also without a failed action on record', async (t) => {
   const forgotten = edited(noLink, /<failure [^>]*>/g, '');
-  t.same(await cleared(forgotten, 20), eachItsOwn);
+  t.same(await cleared(forgotten, 20), clearedLocally);
   t.same(await cleared(edited(forgotten, /fail-count="\d+"/g, 'fail-count="1"'), 20), [], 'below the threshold');
 });
 

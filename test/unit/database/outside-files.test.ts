@@ -52,7 +52,7 @@ test('a place on the shared directory is accepted once the data is there', async
   t.match(outside(bySharedName, [{ path: `${data}/pg_wal`, target: '/srv/wal' }], '/shared'), [/^\/srv\/wal /]);
 });
 
-test("MariaDB's variables", async (t) => {
+test("data outside the shared paths is found in MariaDB's variables", async (t) => {
   const defaults = [
     'aria_log_dir_path\t/var/lib/mysql/',
     'datadir\t/var/lib/mysql/',
@@ -72,7 +72,7 @@ test("MariaDB's variables", async (t) => {
   t.strictSame(changed('datadir\t/srv/db/', 'aria_log_dir_path\t/srv/db/'), ['/srv/db datadir'], 'named once');
 });
 
-test("MariaDB's option files", async (t) => {
+test("data outside the shared paths is found in MariaDB's option files", async (t) => {
   const options = (...lines: string[]) => outside(locationsInOptions(lines.join('\n')));
   t.strictSame(options('--log-bin', '--tmpdir=/tmp', '--log_error=/var/log/error.log'), []);
   t.strictSame(options('--loose-innodb-undo_directory=/srv/un do'), ['/srv/un do innodb_undo_directory']);
@@ -95,7 +95,7 @@ test('symbolic links and DATA DIRECTORY tables are read from the disk', async (t
   ]);
 });
 
-test("SQLite's linked tables, and a directory that cfgloc names", async (t) => {
+test('SQLite data outside the shared paths is found through symbolic links and cfgloc', async (t) => {
   const link = (target: string) => t.fixture('symlink', target);
   const top = t.testdir({
     linked: {
@@ -114,7 +114,7 @@ test("SQLite's linked tables, and a directory that cfgloc names", async (t) => {
   t.equal(await found('named'), '/srv/tables (named in /etc/xcat/cfgloc)');
 });
 
-test('a long list is cut short', async (t) => {
+test('a long list of locations is truncated', async (t) => {
   const tables = Array.from({ length: 80 }, (_, index) => ({ what: 'table', path: `/srv/${index}` }));
   t.match(locationsText(tables), /\/srv\/4 \(table\) and 75 more$/);
 });

@@ -3,7 +3,7 @@ import { insertStatements, lostRows, rowCountQuery } from '../../../lib/database
 
 const spelling = { name: (name: string) => `"${name}"`, text: (text: string) => `'${text.replaceAll("'", "''")}'` };
 
-test('rows go into their tables together; what has no value is NULL where it may', async (t) => {
+test('rows are inserted in one transaction, and empty values become NULL in nullable columns', async (t) => {
   const tables = [
     {
       name: 'passwd',
@@ -26,7 +26,7 @@ COMMIT`,
   );
 });
 
-test('a large table goes in several statements', async (t) => {
+test('a large table is split into several INSERT statements', async (t) => {
   const rows = Array.from({ length: 450 }, (_row, at) => [`cn${at}`]);
   const text = insertStatements([{ name: 'mac', columns: ['node'], rows }], 'mac.node|NO', spelling);
   t.equal(text.split('INSERT').length - 1, 3);

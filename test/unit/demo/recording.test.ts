@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { parseStringPromise } from 'xml2js';
 import { recording } from '../../demo/recording';
 
-test('the film of the demo has every line at its time, and no long pause', async (t) => {
+test('the demo animation shows every line in order, without long pauses', async (t) => {
   const printed = Array.from({ length: 40 }, (_, index) => ({ at: index * 10, text: `line ${index} <&>` }));
   const { svg } = await parseStringPromise(recording(printed));
   const [group] = svg.svg[0].g;
@@ -21,6 +21,6 @@ test('the film of the demo has every line at its time, and no long pause', async
   t.equal(
     values.split(';').at(-1),
     group.$.transform.slice('translate('.length, -1),
-    'it ends as it looks where nothing moves',
+    'the last frame matches the static image',
   );
 });

@@ -49,19 +49,19 @@ function targets(found: FailoverState, direction: Direction, outcome: Partial<Ou
 const location = (id: string, node: string, score: string, rsc = 'g-xcat') =>
   `<rsc_location id="${id}" rsc="${rsc}" node="${node}" score="${score}"/>`;
 
-test('what is as it was asked for is known', async (t) => {
+test('isAsWanted recognises when the node already has the requested role', async (t) => {
   t.equal(isAsWanted(await situation(), 'activate'), true);
   t.equal(isAsWanted(await situation(), 'deactivate'), false);
   t.equal(isAsWanted(await situation({ node: 'mn2' }), 'activate'), false);
   t.equal(isAsWanted(await situation({ node: 'mn2' }), 'deactivate'), true);
 });
 
-test('the group goes to this node, or to any other that can have it', async (t) => {
+test('--activate targets this node, and --deactivate any other eligible node', async (t) => {
   t.same(targets(await situation({ node: 'mn2' }), 'activate'), ['mn2']);
   t.same(targets(await situation(), 'deactivate'), ['mn2']);
 });
 
-test('what keeps the cluster from moving it is told before anything is done', async (t) => {
+test("a move that the cluster's state prevents is refused before anything changes", async (t) => {
   const role = '<nvpair id="r" name="target-role" value="Stopped"/>';
   const maintenance = (text: string) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"');
   const standby = (text: string) => text.replace(/(name="mn2".*?)standby="false"/, '$1standby="true"');
@@ -100,7 +100,7 @@ test('a move that the scheduler would not complete is refused; with force only i
   t.same(destinations(here, 'deactivate', unknown, true), ['mn2']);
 });
 
-test('a group that an interrupted restore has stopped is not to be started', async (t) => {
+test('starting the group is not advised if an interrupted restore has stopped it', async (t) => {
   const found = await situation({ meta: '<nvpair id="r" name="target-role" value="Stopped"/>' });
   const refusal = (storage: object) => {
     const look = { cluster: { known: found }, role: 'passive', unfinished: { known: false } };
@@ -123,7 +123,7 @@ function withEnd(way: 'ban' | 'prefer', node: string, end: string): string {
     <date_expression id="d-${id}" operation="lt" end="${end}"/></rule></rsc_location>`;
 }
 
-test('move constraints are found, and nothing else', async (t) => {
+test("the group's move constraints are found, and other constraints are ignored", async (t) => {
   const constraints = [
     location('cli-ban-g-xcat-on-mn1', 'mn1', '-INFINITY'),
     location('cli-prefer-xcat-vip', 'mn1', 'INFINITY', 'xcat-vip'),
@@ -133,7 +133,7 @@ test('move constraints are found, and nothing else', async (t) => {
     withEnd('prefer', 'mn2', '2026-11-25 13:00:00Z'),
   ];
   const { leftovers, others } = await situation({ constraints: constraints.join('') });
-  t.same(leftovers, [], 'they may all be wanted');
+  t.same(leftovers, [], 'none is treated as left over');
   t.same(
     others.map(({ resource, way, node, ends }) => [resource, way, node, ends]),
     [
@@ -144,7 +144,7 @@ test('move constraints are found, and nothing else', async (t) => {
   );
 });
 
-test("somebody else's move is left alone, and named", async (t) => {
+test('another move in progress is reported and left alone', async (t) => {
   const found = await situation({ constraints: withEnd('prefer', 'mn1', '2026-11-25 13:00:00Z'), node: 'mn2' });
   const { id, message } = await failureFrom(() => targets(found, 'activate'));
   t.equal(id, 'move-under-way');
@@ -155,7 +155,7 @@ test("somebody else's move is left alone, and named", async (t) => {
   t.equal(await failureOf(() => targets(found, 'deactivate')), 'move-under-way');
 });
 
-test('a ban without a lifetime is not something to wait for', async (t) => {
+test('for a ban without a lifetime, the advice is to clear it rather than wait', async (t) => {
   const found = await situation({ constraints: location('cli-ban-g-xcat-on-mn2', 'mn2', '-INFINITY') });
   t.match(await failureFrom(() => targets(found, 'deactivate')), {
     id: 'move-under-way',
@@ -164,7 +164,7 @@ test('a ban without a lifetime is not something to wait for', async (t) => {
   });
 });
 
-test("where it is as it is wanted, another move to the same place is in nobody's way", async (t) => {
+test('another move conflicts only if it opposes the requested direction', async (t) => {
   const to = (node: string) => location('cli-prefer-g-xcat', node, 'INFINITY');
   const from = (node: string) => location(`cli-ban-g-xcat-on-${node}`, node, '-INFINITY');
   const cases: readonly (readonly [string, 'activate' | 'deactivate', number])[] = [
@@ -180,25 +180,25 @@ test("where it is as it is wanted, another move to the same place is in nobody's
   }
 });
 
-test('what is over is taken away first: its time has run out, or this node was killed after it had asked', async (t) => {
+test('a move constraint is left over if it has expired or if a killed command on this node created it', async (t) => {
   process.env.HA_RSCTMP = t.testdir({});
   const ran = await situation({ constraints: withEnd('ban', 'mn2', '2026-11-25 11:59:59Z') });
   t.match(ran, { others: [], leftovers: [{ id: 'cli-ban-g-xcat-on-mn2' }] });
-  t.same(targets(ran, 'deactivate'), ['mn2'], 'it bars no node');
+  t.same(targets(ran, 'deactivate'), ['mn2'], 'an expired ban excludes no node');
   const killed = withEnd('ban', 'mn1', '2026-11-25 12:50:00Z');
-  t.equal((await situation({ constraints: killed })).others.length, 1, 'nobody here has asked');
+  t.equal((await situation({ constraints: killed })).others.length, 1, 'not created by this node');
   noteConstraint({ resource: 'g-xcat', way: 'from', node: 'mn1' }, now - 600);
   t.match(await situation({ constraints: killed }), { others: [], leftovers: [{ node: 'mn1' }] });
   const later = withEnd('ban', 'mn1', '2026-11-25 13:00:00Z');
-  t.equal((await situation({ constraints: later })).others.length, 1, 'asked later, by somebody else');
+  t.equal((await situation({ constraints: later })).others.length, 1, 'created later by another command');
   const stays = location('cli-ban-g-xcat-on-mn1', 'mn1', '-INFINITY');
-  t.equal((await situation({ constraints: stays })).others.length, 1, 'an administrator wants it for good');
+  t.equal((await situation({ constraints: stays })).others.length, 1, "an administrator's permanent ban");
 });
 
-test('a node that has the group, though not whole, cannot be asked to have it', async (t) => {
-  const lame = (text: string) =>
+test('--activate is refused on a node that already runs part of the group', async (t) => {
+  const partlyStarted = (text: string) =>
     text.replace(/(id="xcat-services"[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/, '$1 role="Stopped"$2>');
-  const found = await situation({ status: lame });
+  const found = await situation({ status: partlyStarted });
   t.equal(isAsWanted(found, 'activate'), false);
   const { id, message } = await failureFrom(() => targets(found, 'activate'));
   t.equal(id, 'already-there');

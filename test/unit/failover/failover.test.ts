@@ -5,7 +5,7 @@ import { record } from '../setup/samples';
 
 const parameters = parametersOf(record);
 
-test('what a node said of itself gives the parameters of all members', async (t) => {
+test("the parameters of all members are derived from a node's record", async (t) => {
   t.same(parameters, {
     'xcat-vip': { cidr_netmask: '24', hostname: 'xcatmn', ip: '10.88.0.100', nic: 'eth0' },
     'xcat-shareddata': { attach: 'symlink', database: 'sqlite', directory: '/shared' },
@@ -15,14 +15,14 @@ test('what a node said of itself gives the parameters of all members', async (t)
   });
 });
 
-test('the same in other words agrees, and so does what is left out', async (t) => {
+test('equivalent or omitted options do not conflict with the set-up', async (t) => {
   t.same(conflictingOptions({}, parameters), []);
   const texts = { ip: '10.88.0.100', nic: 'eth0', netmask: '255.255.255.0', directory: '/shared/', database: 'sqlite' };
   t.same(conflictingOptions(texts, parameters), []);
   t.same(conflictingOptions({ nic: 'eth5' }, { ...parameters, 'xcat-vip': { ip: '10.88.0.100' } }), []);
 });
 
-test('what differs from the set-up is told once', async (t) => {
+test('an option that differs from the set-up is reported once', async (t) => {
   t.same(conflictingOptions({ ip: '10.88.0.9' }, parameters), [
     '10.88.0.9 was given, but the management node has ip 10.88.0.100',
   ]);
@@ -31,7 +31,7 @@ test('what differs from the set-up is told once', async (t) => {
   ]);
 });
 
-test('texts that cannot be right are told before anything is looked at', async (t) => {
+test('an invalid option is reported without examining the host', async (t) => {
   t.same(givenOptionProblems({}), []);
   t.match(givenOptionProblems({ ip: '1.2.3' }), [{ option: 'ip' }]);
 });

@@ -10,7 +10,7 @@ test('a slow move names the resources that it waits for', async (t) => {
   t.equal(waitingText((await clusterOf()).situation), 'waiting for the cluster');
 });
 
-test('a move that waits for a fencing names the node and the way out', async (t) => {
+test('a move that waits for fencing names the node and suggests stonith_admin --confirm', async (t) => {
   const { situation } = await clusterOf();
   const nodes = situation.nodes.map((node) => (node.name === 'mn2' ? { ...node, online: false, unclean: true } : node));
   t.match(

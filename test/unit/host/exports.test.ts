@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { parseExports } from '../../../lib/host/exports';
 import { savedTexts } from '../saved-forms';
 
-test('the paths of an exports file: comments, quotes, octal digits and lines that go on', async (t) => {
+test('export paths are parsed with comments, quotes, octal escapes and continuation lines', async (t) => {
   const text = `# /srv everybody \\
 /install/ *(rw,no_root_squash,sync)   # xCAT
 /tftpboot\t10.0.0.0/24(ro) \\

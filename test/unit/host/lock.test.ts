@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { takeLock, withLockOrTimeout } from '../../../lib/host/lock';
 import { Deadline } from '../../../lib/ocf/deadline';
 
-test('a lock can be had once, and again when it was given back', async (t) => {
+test('a lock is exclusive, and can be taken again after its release', async (t) => {
   const path = join(t.testdir(), 'lock');
   const release = takeLock(path);
   t.throws(() => takeLock(path), { message: `process ${process.pid} is still running on this node` });
@@ -13,7 +13,7 @@ test('a lock can be had once, and again when it was given back', async (t) => {
   t.same(readdirSync(t.testdirName), []);
 });
 
-test('the lock of a process that is gone, or of an older one with the same number, counts for nothing', async (t) => {
+test('a stale lock is taken over, even if its pid has been reused', async (t) => {
   const path = join(t.testdir(), 'lock');
   writeFileSync(path, JSON.stringify({ pid: process.pid, startTime: '1' }));
   const release = takeLock(path);
@@ -23,7 +23,7 @@ test('the lock of a process that is gone, or of an older one with the same numbe
   t.same(readdirSync(t.testdirName), []);
 });
 
-test('a lock that cannot be removed is no failure of what was done under it', async (t) => {
+test('a release does not throw if the lock file cannot be removed', async (t) => {
   const path = join(t.testdir(), 'lock');
   const release = takeLock(path);
   rmSync(path);
@@ -31,7 +31,7 @@ test('a lock that cannot be removed is no failure of what was done under it', as
   t.doesNotThrow(release);
 });
 
-test('who works in turn waits for the one before, but not for ever', async (t) => {
+test('withLockOrTimeout waits for the holder, and runs without the lock after the deadline', async (t) => {
   const path = join(t.testdir(), 'lock');
   const order: string[] = [];
   const release = takeLock(path);
@@ -47,5 +47,5 @@ test('who works in turn waits for the one before, but not for ever', async (t) =
   );
   writeFileSync(path, '');
   await withLockOrTimeout(join(path, 'lock'), Deadline.in(10_000), async () => order.push('without a lock'));
-  t.equal(order.at(-1), 'without a lock', 'no lock can be made there');
+  t.equal(order.at(-1), 'without a lock', 'the work also runs if the lock cannot be created');
 });

@@ -15,7 +15,7 @@ import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
 import { stateGuarantees } from '../../../lib/pacemaker/fencing/node-state';
 import { waitUntil } from '../../lab/processes';
 
-test('a value is remembered until it is forgotten, for root alone to read', async (t) => {
+test('run state is kept in a private file until it is forgotten', async (t) => {
   process.env.HA_RSCTMP = t.testdir({});
   t.equal(recall('thing'), undefined);
   remember('thing', { one: [1, 'a'] });
@@ -31,16 +31,16 @@ test('a value is remembered until it is forgotten, for root alone to read', asyn
   t.equal(recall('thing'), undefined);
 });
 
-test('a scratch file has no name, and what another process left behind is not in the way', async (t) => {
+test('a scratch file is unlinked, and a leftover of the same name does not interfere', async (t) => {
   process.env.HA_RSCTMP = t.testdir({ xcatha: { [`.scratch.${process.pid}`]: 'left' } });
   const file = scratchFile('節 text');
   t.equal(contentOf(file), '節 text');
-  t.equal(contentOf(file), '節 text', 'wherever it was read to');
+  t.equal(contentOf(file), '節 text', 'regardless of the file offset');
   t.strictSame(readdirSync(join(process.env.HA_RSCTMP, 'xcatha')), []);
   closeSync(file);
 });
 
-test('what actions that were killed have left is taken away with what is forgotten', async (t) => {
+test('forget also removes the temporary files of killed actions', async (t) => {
   const dead = spawn('true');
   await once(dead, 'exit');
   const left = { [`.thing.${dead.pid}`]: '{"one":', [`.scratch.${dead.pid}`]: '' };
@@ -51,13 +51,13 @@ test('what actions that were killed have left is taken away with what is forgott
   t.doesNotThrow(() => forget('thing'), 'nothing was ever remembered');
 });
 
-test('a torn record is none', async (t) => {
+test('a truncated record is treated as absent', async (t) => {
   process.env.HA_RSCTMP = t.testdir({ xcatha: {} });
   writeFileSync(join(process.env.HA_RSCTMP, 'xcatha', 'thing.json'), '{"one":');
   t.equal(recall('thing'), undefined);
 });
 
-test('a local file that is not there has no text; other errors are errors', async (t) => {
+test('readLocalFile returns undefined for a missing file, and throws on other errors', async (t) => {
   const directory = t.testdir({ file: 'text' });
   t.equal(readLocalFile(join(directory, 'file')), 'text');
   t.equal(readLocalFile(join(directory, 'absent')), undefined);
@@ -65,7 +65,7 @@ test('a local file that is not there has no text; other errors are errors', asyn
   t.throws(() => readLocalFile(directory), { code: 'EISDIR' });
 });
 
-test('this boot', async (t) => {
+test('the boot id and the uptime are read', async (t) => {
   t.match(bootId(), /^[0-9a-f-]{36}$/);
   t.equal(bootId(), bootId());
   t.ok(uptimeSeconds() > 0);
@@ -76,7 +76,7 @@ function hasBegun(pid = 0): Promise<void> {
   return waitUntil(async () => commandLine(pid) !== '', 60_000, 'the child shows its arguments');
 }
 
-test('a process is told from a later one with its number', async (t) => {
+test('a process is distinguished from a later one with the same pid', async (t) => {
   const child = spawn('sleep', ['60'], { stdio: 'ignore' });
   const pid = child.pid ?? 0;
   await hasBegun(pid);
@@ -93,7 +93,7 @@ test('a process is told from a later one with its number', async (t) => {
   t.equal(commandLine(pid), '');
 });
 
-test("another user's process is none that we look for, whatever it calls itself", {
+test("findProcesses ignores another user's process, whatever its title", {
   skip: process.getuid?.() !== 0 && 'only root can start one',
 }, async (t) => {
   const child = spawn('sleep', ['61'], { uid: 65534, argv0: 'xcatd: SSL listener' });
@@ -106,7 +106,7 @@ test("another user's process is none that we look for, whatever it calls itself"
   child.kill('SIGKILL');
 });
 
-test('ports that somebody listens on', async (t) => {
+test('listening TCP and UDP ports are detected until they close', async (t) => {
   const tcp = createServer().listen(0, '127.0.0.1');
   const udp = createSocket('udp4').bind(0, '127.0.0.1');
   await Promise.all([once(tcp, 'listening'), once(udp, 'listening')]);
@@ -122,15 +122,15 @@ test('ports that somebody listens on', async (t) => {
   t.equal(listeningPorts().has('udp', udpPort), false);
 });
 
-test('who it is that listens', async (t) => {
+test('the process that listens on a port is identified', async (t) => {
   const tcp = createServer().listen(0, '::');
   await once(tcp, 'listening');
   const { port } = tcp.address() as { port: number };
   t.equal(listeningPorts().heldBy([1, process.pid], 'tcp', port), true);
   t.equal(listeningPorts(listenersAmong([process.pid])).heldBy([process.pid], 'tcp', port), true);
   const stranger = spawn('sleep', ['60']);
-  t.equal(listeningPorts().heldBy([stranger.pid ?? 0], 'tcp', port), false, 'another process does not');
-  t.equal(listeningPorts().heldBy([process.pid], 'udp', port), false, 'nor this one by udp');
+  t.equal(listeningPorts().heldBy([stranger.pid ?? 0], 'tcp', port), false, 'another process does not hold the port');
+  t.equal(listeningPorts().heldBy([process.pid], 'udp', port), false, 'this process does not hold the UDP port');
   t.equal(whoListens('tcp', port), process.pid);
   stranger.kill();
   tcp.close();
@@ -138,7 +138,7 @@ test('who it is that listens', async (t) => {
   t.equal(whoListens('tcp', port), undefined);
 });
 
-test('a known listener is proof as long as its very socket is open', async (t) => {
+test('a known listener counts only while the same socket is open', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as { port: number };
@@ -159,12 +159,12 @@ function crmMon(fencing: string, online: string, unclean: string, root = 'pacema
     <node name="mn2" online="${online}" unclean="${unclean}"/></nodes></${root}>`);
 }
 
-test('the cluster vouches for the death of a node that is offline and fenced, and for no other', async (t) => {
+test('a node is guaranteed to be dead only if it is offline and clean, and fencing is enabled', async (t) => {
   t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
   t.equal(
     stateGuarantees(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'),
     true,
-    'Pacemaker 3.0.2 on',
+    'Pacemaker 3.0.2 and later',
   );
   t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
   t.equal(stateGuarantees(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
@@ -173,7 +173,7 @@ test('the cluster vouches for the death of a node that is offline and fenced, an
   t.equal(stateGuarantees(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
 });
 
-test('that a node has nothing of what starts here it vouches for with fencing alone, and of its own nodes', async (t) => {
+test('a node is guaranteed not to run the resource only if it is a clean cluster node and fencing is enabled', async (t) => {
   t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
   t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
   t.equal(stateGuarantees(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');

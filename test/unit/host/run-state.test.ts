@@ -7,26 +7,26 @@ import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-f
 import { editNameFile } from '../../../lib/host/names/text-block';
 import { forget, ResourceMemory, remember, remembersWithPrefix } from '../../../lib/host/run-state';
 
-/** A number that no process has: above the kernel's highest. */
-const nobody = 5_000_000;
+/** A pid above the kernel's maximum, which no process can have. */
+const unusedPid = 5_000_000;
 
-function scene(t: Test): string {
+function fixture(t: Test): string {
   process.env.HA_RSCTMP = t.testdir();
   remember('value', 1);
   return join(process.env.HA_RSCTMP, 'xcatha');
 }
 
-test('what actions that were killed have left goes with the next value that is forgotten', async (t) => {
-  const directory = scene(t);
-  const left = [`.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${nobody}`, `.value.${nobody}`];
+test('the next forget removes the temporary files of killed actions', async (t) => {
+  const directory = fixture(t);
+  const left = [`.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${unusedPid}`, `.value.${unusedPid}`];
   const own = `.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${process.pid}`;
   for (const name of [...left, own]) writeFileSync(join(directory, name), 'secret');
   forget('value');
-  t.strictSame(readdirSync(directory), [own], 'that of a process which lives stays');
+  t.strictSame(readdirSync(directory), [own], 'the file of a running process is kept');
 });
 
-test('each resource of an agent remembers its own', async (t) => {
-  const directory = scene(t);
+test('each resource of an agent has its own run state', async (t) => {
+  const directory = fixture(t);
   remember('vip', { text: 'of the version before' });
   remember('vip-other', 'of another agent');
   const memory = new ResourceMemory<{ readonly text: string }>('vip', 'xcat-vip', { text: 'string' });
@@ -35,7 +35,11 @@ test('each resource of an agent remembers its own', async (t) => {
       .all(exceptFor)
       .map(({ text }) => text)
       .sort();
-  t.equal(memory.recall('xcat-vip')?.text, 'of the version before', 'which had one for the agent');
+  t.equal(
+    memory.recall('xcat-vip')?.text,
+    'of the version before',
+    "an earlier release's per-agent state belongs to the default resource",
+  );
   t.equal(memory.recall('six'), undefined, 'it never ran here');
   memory.remember('six', { text: 'v6' });
   memory.remember('a/../b=c', { text: 'odd' });
@@ -45,7 +49,7 @@ test('each resource of an agent remembers its own', async (t) => {
   memory.leave('six');
   memory.leave('six');
   t.equal(memory.recall('six')?.text, 'v6', 'a stop that was killed finds it again');
-  t.strictSame(texts(), ['of the version before'], 'the others do not count on it any more');
+  t.strictSame(texts(), ['of the version before'], 'other resources no longer see it');
   memory.remember('six', { text: 'again' });
   t.strictSame(texts('xcat-vip'), ['again']);
   for (const resource of ['xcat-vip', 'six']) {
@@ -57,8 +61,8 @@ test('each resource of an agent remembers its own', async (t) => {
   t.strictSame(readdirSync(directory).sort(), ['value.json', 'vip-other.json']);
 });
 
-test('what is remembered without what it needs is as good as forgotten', async (t) => {
-  scene(t);
+test('run state with missing or mistyped fields is treated as absent', async (t) => {
+  fixture(t);
   const memory = new ResourceMemory<{ readonly ip: string; readonly nics: readonly string[] }>('vip', 'xcat-vip', {
     ip: 'string',
     nics: 'list',
@@ -71,8 +75,8 @@ test('what is remembered without what it needs is as good as forgotten', async (
   t.strictSame(memory.recall('xcat-vip'), { ip: '10.0.0.1', nics: [] });
 });
 
-test('a secret is in a file for root alone, and is forgotten under a name by which its writer is known', async (t) => {
-  const directory = scene(t);
+test("a secret file is named after its writer's pid, and removed after use", async (t) => {
+  const directory = fixture(t);
   await withSecretFile('secret', async (path) => {
     t.match(path, new RegExp(`\\.${process.pid}$`));
     t.equal(readFileSync(path, 'utf8'), 'secret');
@@ -80,8 +84,8 @@ test('a secret is in a file for root alone, and is forgotten under a name by whi
   t.strictSame(readdirSync(directory), ['value.json']);
 });
 
-test('a scratch file has no name, also where one of that name was left', async (t) => {
-  const directory = scene(t);
+test('a scratch file is unlinked, even if a leftover has the same name', async (t) => {
+  const directory = fixture(t);
   writeFileSync(join(directory, `.scratch.${process.pid}`), 'old');
   const file = scratchFile('text');
   t.equal(contentOf(file), 'text');
@@ -91,7 +95,7 @@ test('a scratch file has no name, also where one of that name was left', async (
   t.notOk(remembersWithPrefix('storage+'));
 });
 
-test('a secret is read from a file for its owner alone, and nobody waits for a pipe', async (t) => {
+test('a secret is read only from a private regular file, and a FIFO does not block', async (t) => {
   const directory = t.testdir({ open: 'x', empty: '\n', good: 'word\nmore' });
   const at = (name: string) => join(directory, name);
   execFileSync('mkfifo', ['-m', '600', at('pipe')]);
@@ -104,7 +108,7 @@ test('a secret is read from a file for its owner alone, and nobody waits for a p
   t.throws(() => readSecretLine(at('absent')), /absent cannot be read/);
 });
 
-test('a name file in whatever encoding goes back byte for byte', async (t) => {
+test('editing a name service file preserves its bytes in any encoding', async (t) => {
   const path = join(t.testdir(), 'resolv.conf');
   const bytes = Buffer.from([0x23, 0x20, 0xe4, 0x0d, 0x0a, 0xc3, 0xa4, 0x0a]);
   writeFileSync(path, bytes);

@@ -23,7 +23,7 @@ async function parse(...args: string[]): Promise<{ calls: unknown[][]; exitCode:
   return { calls, exitCode };
 }
 
-test('up without options: two nodes, a cluster with fencing', async (t) => {
+test('up defaults to a two-node cluster with fencing', async (t) => {
   const { calls, exitCode } = await parse('up', '--no-xcat', '--no-xcatha');
   const plan = { name: 'lab', nodes: ['mn1', 'mn2'], profile: 'debian12', cluster: true, fencing: true };
   t.same(calls, [['up', { ...plan, powerOnAfterFencing: false }]]);
@@ -55,7 +55,7 @@ test('a command in a node keeps its own options', async (t) => {
   t.same((await parse('outside', '--', 'dig', '-x')).calls, [['outside', 'lab', ['dig', '-x']]]);
 });
 
-test('what is done to a node', async (t) => {
+test('the power and network commands act on the named node', async (t) => {
   const wanted = { 'power-cut': 'powerCut', boot: 'boot', poweroff: 'poweroff', reboot: 'reboot' };
   const network = { 'cut-network': 'cutNetwork', 'restore-network': 'restoreNetwork' };
   for (const [command, how] of Object.entries({ ...wanted, ...network })) {

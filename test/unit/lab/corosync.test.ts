@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { corosyncConf } from '../../lab/corosync';
 
-test('two nodes: named, numbered, with two_node', async (t) => {
+test('corosync.conf for two nodes has names, node ids and two_node', async (t) => {
   t.equal(
     corosyncConf(['mn1', 'mn2']),
     `totem {
@@ -35,11 +35,11 @@ logging {
   );
 });
 
-test('three nodes have a majority of their own', async (t) => {
+test('corosync.conf for three nodes omits two_node', async (t) => {
   t.notMatch(corosyncConf(['a', 'b', 'c']), /two_node/);
 });
 
-test('an opening brace stands last on its line: corosync refuses it elsewhere', async (t) => {
+test('every opening brace ends its line, as corosync requires', async (t) => {
   const lines = corosyncConf(['mn1', 'mn2']).split('\n');
   t.same(
     lines.filter((line) => line.includes('{') && !line.endsWith('{')),

@@ -21,7 +21,7 @@ test('each part of a profile changes the image', async (t) => {
   t.equal(hashes.size, variants.length + 1);
 });
 
-test('what is rearranged changes the image, the files that are copied too', async (t) => {
+test("a profile's rearrangement, including its copied files, changes the image hash", async (t) => {
   const { rearrangement } = profiles.rhel9;
   const variants = [
     profiles.rhel9,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { copyTree } from '../../lab/layers';
 
-test('what a tree has in /lib goes where /lib leads to in the image', async (t) => {
+test("a tree's /lib is copied to /usr/lib, the target of the image's /lib link", async (t) => {
   const source = join(
     t.testdir({ tree: { lib: { systemd: { 'a.service': 'a' } }, usr: { lib: { b: 'b' } } } }),
     'tree',
@@ -15,7 +15,7 @@ test('what a tree has in /lib goes where /lib leads to in the image', async (t) 
   t.notOk(existsSync(join(layer, 'lib')), 'no directory hides the link');
 });
 
-test('a copy: links and modes stay, a source that is built again does not show', async (t) => {
+test('a copied tree keeps links and modes, and is unaffected by a rebuild of its source', async (t) => {
   const source = join(t.testdir({ tree: {} }), 'tree');
   mkdirSync(join(source, 'opt'));
   writeFileSync(join(source, 'opt/file'), 'before', { mode: 0o640 });

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { withLock } from '../../lab/lock';
 import { waitUntil } from '../../lab/processes';
 
-test('one at a time, in any order of failure', async (t) => {
+test('tasks under one lock run one at a time, even if the first fails', async (t) => {
   const name = `test/${process.pid}`;
   const events: string[] = [];
   let waited = false;
@@ -17,5 +17,5 @@ test('one at a time, in any order of failure', async (t) => {
   await t.rejects(first, { message: 'first' });
   await second;
   t.same(events, ['first begins', 'first ends', 'second begins', 'second ends']);
-  t.ok(waited, 'who waits is told');
+  t.ok(waited, 'onWait is called for the waiting task');
 });

@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { test } from 'tap';
 import { findProcesses, identify, isAlive, isInit, kill, waitUntil } from '../../lab/processes';
 
-test('a process is known by number and start time', async (t) => {
+test('a process is identified by pid and start time', async (t) => {
   const seconds = `600.${process.pid}`;
   const child = spawn('sleep', [seconds]);
   t.teardown(() => child.kill('SIGKILL'));
   const id = identify(child.pid ?? 0);
   if (id === undefined) throw new Error('a running process is not found');
   t.ok(isAlive(id));
-  t.notOk(isAlive({ ...id, startTime: '1' }), 'another process had that number before');
-  t.notOk(isInit(id.pid), 'it is not number 1 of a namespace');
+  t.notOk(isAlive({ ...id, startTime: '1' }), 'an earlier process with the same pid');
+  t.notOk(isInit(id.pid), 'it is not pid 1 of a namespace');
   await waitUntil(
     () => findProcesses((argv) => argv[1] === seconds).length === 1,
     60_000,
@@ -21,10 +21,10 @@ test('a process is known by number and start time', async (t) => {
   kill(id);
   await ended;
   t.notOk(isAlive(id));
-  t.doesNotThrow(() => kill(id), 'one that has gone is no error');
+  t.doesNotThrow(() => kill(id), 'killing a process that has exited is not an error');
 });
 
-test('waiting ends with what was waited for', async (t) => {
+test('a wait that times out names its condition', async (t) => {
   await t.rejects(
     waitUntil(() => false, 60, 'pigs fly'),
     { message: 'not within 0.06 s: pigs fly' },

@@ -19,7 +19,7 @@ const xml = `<pacemaker-result api-version="2.25" request="crm_mon --output-as=x
   </resources>
 </pacemaker-result>`;
 
-test("crm_mon's XML as data", async (t) => {
+test("quorum, nodes and resources are parsed from crm_mon's XML", async (t) => {
   const status = await parseStatus(xml);
   t.equal(status.quorate, true);
   t.equal(status.coordinator, 'mn1');

@@ -3,7 +3,7 @@ import type { ExecResult } from '../../lab/exec';
 import type { LabNode } from '../../lab/node';
 import { installXcat } from '../../lab/xcat';
 
-/** A node on which everything goes well, but for what `tabdump site` ends in. */
+/** A fake node on which `tabdump site` returns `answer` and the installation's other commands succeed. */
 function nodeWhoseXcatSays(answer: Partial<ExecResult>): LabNode {
   const done: ExecResult = { code: 0, stdout: '', stderr: '', timedOut: false };
   return {
@@ -24,7 +24,7 @@ test('an xCAT that answers is ready', async (t) => {
   );
 });
 
-test('an xCAT that does not answer after its configuration is no lab that is up', async (t) => {
+test('the installation fails if xCAT does not answer after its configuration', async (t) => {
   const silent = { message: /^mn1: xCAT does not answer .* ended with 141 and said nothing$/ };
   await t.rejects(installXcat(nodeWhoseXcatSays({ code: 141 }), 'own'), silent);
   const denied = { code: 1, stderr: 'Error: Permission denied for request\n' };

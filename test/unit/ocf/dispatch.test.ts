@@ -56,13 +56,13 @@ async function act(agent: Agent<typeof parameters>, action: string, env: Record<
 
 const silent = { stdout: '', stderr: '' };
 
-test('start, stop and monitor that end well are silent and return 0', async (t) => {
+test('a successful start, stop or monitor prints nothing and returns 0', async (t) => {
   for (const action of ['start', 'stop', 'monitor', 'status']) {
     t.strictSame(await act(fake(), action), { code: 0, ...silent }, action);
   }
 });
 
-test('a Failure may only degrade a monitor, and still fail a start and a stop', async (t) => {
+test('the same Failure can degrade a monitor but fail a start or a stop', async (t) => {
   const fail = () => Promise.reject(new Failure('some-id', 'what', ReturnCode.generic, ReturnCode.degraded));
   const agent = fake({ start: fail, stop: fail, monitor: fail });
   for (const [action, code] of Object.entries({ start: 1, stop: 1, monitor: 190 })) {
@@ -70,7 +70,7 @@ test('a Failure may only degrade a monitor, and still fail a start and a stop', 
   }
 });
 
-test('each code of a Failure is returned, with one exit reason that ends in its id', async (t) => {
+test("a Failure's code is returned, with one exit reason that begins with its id", async (t) => {
   for (const code of Object.values(ReturnCode).filter((value) => value !== 0)) {
     const agent = fake({ start: () => Promise.reject(new Failure('some-id', 'what, where', code)) });
     t.strictSame(await act(agent, 'start'), {
@@ -81,13 +81,13 @@ test('each code of a Failure is returned, with one exit reason that ends in its 
   }
 });
 
-test('the exit reason is one line, behind the prefix that the cluster asks for', async (t) => {
+test('the exit reason is one line, prefixed with OCF_EXIT_REASON_PREFIX', async (t) => {
   const agent = fake({ stop: () => Promise.reject(new Failure('some-id', 'one\r\ntwo\n\nthree')) });
   const { stderr } = await act(agent, 'stop', { OCF_EXIT_REASON_PREFIX: 'why=' });
   t.equal(stderr, 'why=[some-id] one | two | three\n');
 });
 
-test('an outcome may carry a reason: degraded, or not running outside a probe', async (t) => {
+test('a degraded result prints its exit reason, and a result without a reason prints nothing', async (t) => {
   const degraded = fake({ monitor: async () => ({ code: ReturnCode.degraded, id: 'drift', reason: 'it drifts' }) });
   t.strictSame(await act(degraded, 'monitor'), {
     code: 190,
@@ -95,10 +95,10 @@ test('an outcome may carry a reason: degraded, or not running outside a probe', 
     stderr: 'ocf-exit-reason:[drift] it drifts\n',
   });
   const stopped = fake({ monitor: async () => ({ code: ReturnCode.notRunning }) });
-  t.strictSame(await act(stopped, 'monitor'), { code: 7, ...silent }, 'a probe that finds nothing says nothing');
+  t.strictSame(await act(stopped, 'monitor'), { code: 7, ...silent }, 'a probe of a stopped resource prints nothing');
 });
 
-test('an error that nobody foresaw is 1 and a reason, never a stack trace', async (t) => {
+test('an unexpected error returns 1 with an exit reason and no stack trace', async (t) => {
   const agent = fake({ start: () => Promise.reject(new TypeError('undefined is not\na function')) });
   const { code, stdout, stderr } = await act(agent, 'start');
   t.equal(code, 1);
@@ -106,7 +106,7 @@ test('an error that nobody foresaw is 1 and a reason, never a stack trace', asyn
   t.equal(stderr, 'ocf-exit-reason:[unexpected] undefined is not; a function\n');
 });
 
-test('a bad parameter is 6 on start and monitor, before the agent is asked', async (t) => {
+test('an invalid parameter makes start and monitor return 6 without calling the agent', async (t) => {
   let called = 0;
   const count = async () => {
     called++;
@@ -148,10 +148,10 @@ test('a stop that fails is tried once more, a start is not', async (t) => {
   const unknown = new Failure('bad-parameter', 'nothing known', ReturnCode.configured);
   const stop = t.captureFn(() => Promise.reject(unknown));
   t.equal((await act(fake({ stop }), 'stop')).code, 6);
-  t.equal(stop.calls.length, 1, 'what a parameter is to blame for is not tried again');
+  t.equal(stop.calls.length, 1, 'a configuration error is not retried');
 });
 
-test('what is wrong across parameters is 6 too', async (t) => {
+test('an invalid combination of parameters returns 6', async (t) => {
   const agent = fake({ validate: ({ weight }) => (weight > 3 ? 'too heavy for red' : undefined) });
   t.equal((await act(agent, 'start', { OCF_RESKEY_weight: '3' })).code, 0);
   t.strictSame(await act(agent, 'start', { OCF_RESKEY_weight: '4' }), {
@@ -174,7 +174,7 @@ test('validate-all is silent when all is well and says one ERROR line otherwise;
   });
 });
 
-test('an action that is not offered is 3, with the usage', async (t) => {
+test('an unsupported action returns 3 and prints the usage', async (t) => {
   for (const action of ['promote', 'reload', 'reload-agent', '', 'START']) {
     const { code, stdout, stderr } = await act(fake(), action);
     t.strictSame([code, stdout], [3, ''], action);
@@ -182,7 +182,7 @@ test('an action that is not offered is 3, with the usage', async (t) => {
   }
 });
 
-test('only root may act; meta-data is for everybody', async (t) => {
+test('start, stop and monitor need root, but meta-data does not', async (t) => {
   for (const action of ['start', 'stop', 'monitor']) {
     t.strictSame(await act(fake(), action, {}, 1000), {
       code: 4,
@@ -193,7 +193,7 @@ test('only root may act; meta-data is for everybody', async (t) => {
   t.equal((await act(fake(), 'meta-data', {}, 65_534)).code, 0);
 });
 
-test('when the time is up the agent answers itself, with the reason', async (t) => {
+test('an action that runs out of time returns 1 with the exit reason timeout', async (t) => {
   const forever = fake({ start: () => new Promise(() => undefined) });
   fakeClock(t);
   const timers = t.capture(globalThis, 'setTimeout', setTimeout);
@@ -203,7 +203,7 @@ test('when the time is up the agent answers itself, with the reason', async (t) 
   t.equal(timers.args()[0]?.[1], 200, 'before the cluster would have killed it');
 });
 
-test('the action learns what surrounds it', async (t) => {
+test("an action's context has the instance, node, probe flag, depth and deadline", async (t) => {
   fakeClock(t);
   let seen: ActionContext | undefined;
   const agent = fake({
@@ -266,19 +266,19 @@ test('an invalid reloadable parameter hides no other result', async (t) => {
   });
 });
 
-test('an invalid parameter that is not reloadable is still 6', async (t) => {
+test('an invalid parameter that is not reloadable still returns 6', async (t) => {
   t.equal((await act(fake(), 'monitor', recurring)).code, 6);
   const both = await act(tolerant(), 'monitor', { ...recurring, OCF_RESKEY_color: 'green' });
   t.match(both, { code: 6, stderr: /\[bad-parameter\] parameter color="green"/ });
 });
 
-test('reload-agent, where it is offered, is done at once: a wrong parameter is told by the monitor of what runs on', async (t) => {
+test('reload-agent succeeds even with an invalid parameter, which is left to the monitor to report', async (t) => {
   const agent = fake();
   const reloadable: typeof agent = {
     ...agent,
     definition: { ...agent.definition, actions: [...agent.definition.actions, { name: 'reload-agent', timeout: 5 }] },
   };
-  t.equal((await act(agent, 'reload-agent')).code, 3, 'not offered');
+  t.equal((await act(agent, 'reload-agent')).code, 3, 'an agent that does not advertise it returns 3');
   t.strictSame(await act(reloadable, 'reload-agent'), { code: 0, ...silent });
   t.equal((await act(reloadable, 'reload-agent', { OCF_RESKEY_weight: 'x' })).code, 0);
 });

@@ -10,14 +10,14 @@ test('a monitor without an interval is a probe; other actions never are', async 
   t.equal(readEnvironment('start', {}).isProbe, false);
 });
 
-test('a depth that is not offered means the next lower one, and no number means 0', async (t) => {
+test('an unsupported depth is rounded down, and a non-numeric one means 0', async (t) => {
   const depth = (level: string) => readEnvironment('monitor', { OCF_CHECK_LEVEL: level }).depth;
   t.strictSame(['', '0', '5', '10', '20', 'deep', '-10'].map(depth), [0, 0, 0, 10, 10, 0, 0]);
   t.equal(readEnvironment('monitor', { OCF_RESKEY_OCF_CHECK_LEVEL: '10' }).depth, 10);
   t.equal(readEnvironment('monitor', {}).depth, 0);
 });
 
-test('what the cluster says of itself', async (t) => {
+test('instance, node, timeout and exit reason prefix are read from the environment', async (t) => {
   const given = readEnvironment('start', {
     OCF_RESOURCE_INSTANCE: 'xcat-vip',
     OCF_RESKEY_CRM_meta_on_node: 'mn1',
@@ -30,10 +30,10 @@ test('what the cluster says of itself', async (t) => {
   t.equal(none.exitReasonPrefix, 'ocf-exit-reason:');
 });
 
-test('the agent answers before the cluster kills it', async (t) => {
+test("an action's time budget is shorter than Pacemaker's timeout", async (t) => {
   const advertised = [{ name: 'start', timeout: 90 }] as const;
   t.equal(actionBudget('start', 20_000, advertised), 19_000);
-  t.equal(actionBudget('start', 600_000, advertised), 570_000, 'a twentieth of a long limit');
+  t.equal(actionBudget('start', 600_000, advertised), 570_000, 'a long timeout leaves a margin of 5%');
   t.equal(actionBudget('start', 600, advertised), 300, 'never less than half');
   t.equal(actionBudget('start', undefined, advertised), 85_500, 'by hand: the advertised limit');
   t.equal(actionBudget('stop', undefined, advertised), 19_000, 'by hand, and not advertised');
@@ -47,19 +47,19 @@ test('a deadline divides the time that is left', async (t) => {
   t.equal(deadline.limit(50), 50);
   t.equal(deadline.limit(5000), 1000);
   t.equal(deadline.reserving(800).remaining(), 200);
-  t.equal(deadline.reserving(5000).passed(), true, 'more kept than there is: nothing is left for the step');
+  t.equal(deadline.reserving(5000).passed(), true, 'reserving more than remains gives an expired deadline');
   t.equal(deadline.within(100).remaining(), 100);
   t.equal(deadline.within(5000).remaining(), 1000);
 });
 
-test('a deadline that has passed gives 1 ms: to most tools 0 means no limit', async (t) => {
+test('an expired deadline gives a limit of 1 ms, since most tools treat 0 as unlimited', async (t) => {
   const passed = Deadline.in(0);
   t.equal(passed.passed(), true);
   t.equal(passed.limit(5000), 1);
   t.equal(passed.remaining(), 0);
 });
 
-test('waitUntil asks at least once, stops when it holds, and gives up at the deadline', async (t) => {
+test('waitUntil polls at least once, returns when the condition holds, and gives up at the deadline', async (t) => {
   const clock = fakeClock(t);
   let asked = 0;
   t.equal(await waitUntil(() => ++asked > 0, Deadline.in(0)), true);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { openLog } from '../../../lib/ocf/log';
 
-test('lines go to the file that the cluster names, one line each, with tag and level', async (t) => {
+test('each message is written to HA_LOGFILE as one line, with tag and level', async (t) => {
   const file = join(t.testdir({}), 'pacemaker.log');
   const log = openLog('fake(f1)[7]', { HA_LOGFILE: file, HA_LOGFACILITY: 'none' });
   log.info('first\nsecond');
@@ -14,10 +14,10 @@ test('lines go to the file that the cluster names, one line each, with tag and l
   t.equal(lines.length, 2);
   t.match(lines[0], /^[A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d fake\(f1\)\[7\]: INFO: first \| second$/);
   t.match(lines[1], /fake\(f1\)\[7\]: ERROR: third$/);
-  t.equal(statSync(file).mode & 0o007, 0, 'not for everybody to read');
+  t.equal(statSync(file).mode & 0o007, 0, 'the log is not world-readable');
 });
 
-test('debug lines are written when the cluster debugs', async (t) => {
+test('debug lines are written when HA_debug is set', async (t) => {
   const file = join(t.testdir({}), 'pacemaker.log');
   openLog('fake', { HA_logfile: file, HA_debug: '1' }).debug('asked for');
   t.match(readFileSync(file, 'utf8'), /DEBUG: asked for\n$/);

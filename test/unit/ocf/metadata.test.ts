@@ -56,7 +56,7 @@ const document = `<?xml version="1.0"?>
 </resource-agent>
 `;
 
-test('the document of a small agent, whole', async (t) => {
+test('the meta-data of a small agent matches the expected XML', async (t) => {
   t.equal(metadataDocument(small, '1.2.3'), document);
 });
 
@@ -66,7 +66,7 @@ interface Element {
 }
 
 for (const definition of [vip, sharedData, database, services] as readonly AgentDefinition[]) {
-  test(`${definition.name}: says all that the table says`, async (t) => {
+  test(`${definition.name}: the meta-data has every parameter and action of the definition`, async (t) => {
     const root = (await parseStringPromise(metadataDocument(definition, '1.2.3')))['resource-agent'];
     t.equal(root.$.name, definition.name);
     t.strictSame(Object.keys(root), ['$', 'version', 'longdesc', 'shortdesc', 'parameters', 'actions']);

@@ -49,27 +49,27 @@ test('values have the types of the table, and defaults where nothing is set', as
   });
 });
 
-test('an empty text counts as not set, and blanks around a text are no part of it', async (t) => {
+test('values are trimmed, and an empty value counts as unset', async (t) => {
   t.strictSame(parameterTexts(table, environment({ name: ' n ', kind: '', eager: '  ' })), { name: 'n' });
 });
 
-test('variables that are no parameter are passed over', async (t) => {
+test('environment variables that are not parameters are ignored', async (t) => {
   t.strictSame(parameterTexts(table, { OCF_RESKEY_CRM_meta_timeout: '20000', PATH: '/bin', name: 'n' }), {});
 });
 
-test('truth in every spelling that resource agents accept', async (t) => {
+test('booleans are parsed in every spelling that resource agents accept', async (t) => {
   const eager = (text: string) => parseParameters(table, { name: 'n', eager: text }).eager;
   for (const text of ['yes', 'TRUE', '1', 'ja', 'On']) t.equal(eager(text), true, text);
   for (const text of ['no', 'False', '0', 'nein', 'OFF']) t.equal(eager(text), false, text);
 });
 
-test('times have a unit or are seconds', async (t) => {
+test('a duration without a unit is in seconds, and a malformed one is refused', async (t) => {
   const cases = { '30s': 30_000, '30': 30_000, '200ms': 200, '2m': 120_000, '2 min': 120_000, '1h': 3_600_000, '0': 0 };
   for (const [text, ms] of Object.entries(cases)) t.equal(durationMs(text), ms, text);
   for (const text of ['', 's', '-1s', '1.5s', '1d', '1s2', '9999999999']) t.equal(durationMs(text), undefined, text);
 });
 
-test('each bad text is named, with what was expected', async (t) => {
+test('each invalid value is reported with what was expected', async (t) => {
   const problem = (values: Record<string, string>) => parameterProblems(table, { name: 'n', ...values });
   t.strictSame(problem({}), []);
   t.strictSame(problem({ name: 'root' }), ['parameter name="root": must not be root']);
@@ -83,19 +83,19 @@ test('each bad text is named, with what was expected', async (t) => {
   t.equal(problem({ eager: 'x', tries: 'y' }).length, 2);
 });
 
-test('a text in a message is short and printable', async (t) => {
+test('a value quoted in a message is truncated and made printable', async (t) => {
   const [message = ''] = parameterProblems(table, { name: 'n', tries: `\u001b[31m${'9'.repeat(500)}` });
   t.match(message, /^[\x20-\x7e]{1,160}$/);
 });
 
-test("a bad parameter is the configuration's fault (6), and the first one is named", async (t) => {
+test('invalid parameters give OCF_ERR_CONFIGURED (6), and the first one is named', async (t) => {
   const failure = await failureFrom(() => parseParameters(table, { eager: 'x' }));
   t.equal(failure.code, ReturnCode.configured);
   t.equal(failure.id, 'bad-parameter');
   t.equal(failure.message, 'parameter name is required and not set');
 });
 
-test('stop gets what can be understood: a bad text counts as its default, a missing one is absent', async (t) => {
+test('for a stop, an invalid value falls back to its default, and a missing required one is omitted', async (t) => {
   t.strictSame(parseValidParameters(table, { kind: 'Tall', tries: 'x', pause: '1s' }), {
     kind: 'tall',
     eager: true,

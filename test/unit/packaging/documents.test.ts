@@ -16,7 +16,7 @@ import { sourceTree } from '../support';
 
 const imprint = { date: '2026-11-25', release: '1.2.3', others: [] };
 
-test('the page of a program has every option, and what the help says behind them', async (t) => {
+test("a command's man page has every option, the examples and the exit codes", async (t) => {
   for (const command of [setupCommand(), failoverCommand()]) {
     const page = document(commandPage(command), imprint);
     for (const option of command.options) t.ok(page.includes(typed(option.long ?? '')), option.long ?? '');
@@ -25,7 +25,7 @@ test('the page of a program has every option, and what the help says behind them
   t.match(document(commandPage(setupCommand()), imprint), '.SS generate');
 });
 
-test('the page of an agent has every parameter, action and exit reason', async (t) => {
+test("an agent's man page has every parameter, action and exit reason", async (t) => {
   const reasons = readFileSync(join(sourceTree, 'docs', 'exit-reasons.md'), 'utf8');
   const others = [{ name: 'xcatha-setup', section: 8, lines: [] }];
   const page = document(agentPage(vip, reasons), { ...imprint, others });
@@ -36,7 +36,7 @@ test('the page of an agent has every parameter, action and exit reason', async (
   t.throws(() => agentPage({ ...vip, name: 'xcat-nothing' }, reasons), /no rows under "xcat-nothing"/);
 });
 
-test('no text becomes a request of roff', async (t) => {
+test('text is escaped so that roff does not read it as a request', async (t) => {
   const command = new Command('tool')
     .description(".hidden 'quote' \\ back")
     .option('--x <y>', "'first and .second")
@@ -50,12 +50,12 @@ test('no text becomes a request of roff', async (t) => {
   t.same(
     lines.filter((line) => line.length > 80),
     [],
-    'a word that begins with a dot lets no line grow',
+    'lines still wrap around words that begin with a dot',
   );
   t.ok(lines.includes("\\&.hidden 'quote' \\e back"), 'the text itself is there');
 });
 
-test('bash completes options, words and commands', async (t) => {
+test('bash completes options, their values and subcommands', async (t) => {
   const file = join(t.testdir(), 'completion');
   writeFileSync(file, completion(setupCommand()));
   const complete = (...words: string[]) => {
@@ -68,10 +68,10 @@ test('bash completes options, words and commands', async (t) => {
   t.equal(complete('xcatha-setup', '-i', 'l'), 'lo');
   t.equal(complete('xcatha-setup', 'generate', '--format', 'p'), 'pcs');
   t.equal(complete('xcatha-setup', 'generate', '--not'), '--not-on');
-  t.equal(complete('xcatha-setup', '-v', '1'), '', 'nothing is known of addresses');
+  t.equal(complete('xcatha-setup', '-v', '1'), '', 'addresses are not completed');
 });
 
-test('the example of the file of options has every key, all commented out', async (t) => {
+test('the example configuration file has every key, all commented out', async (t) => {
   const text = configExample(setupCommand());
   t.match(text, /^#shared-directory = directory$/m);
   t.match(text, /^#no-fencing = yes$/m);
@@ -81,7 +81,7 @@ test('the example of the file of options has every key, all commented out', asyn
   );
 });
 
-test('the wizard registers what generate writes, with places for what it asks', async (t) => {
+test('the wizard has the output of generate, with placeholders for its parameters', async (t) => {
   const text = wizard(join(sourceTree, 'crm-templates'));
   t.match(text, /- name: vip\n(.*\n)* {4}required: true\n {4}type: ip_address\n/);
   t.match(text, 'ip={{vip}}{{#nic}} nic={{nic}}{{/nic}}\n');

@@ -31,7 +31,7 @@ const attribute = (name: string, value: string) => ({
   attribute_value: value,
 });
 
-test('what an administrator has to know is mailed', async (t) => {
+test('node losses, fencing, takeovers, failures and readiness problems are mailed', async (t) => {
   const mail = mailer(t);
   const ids = ['xcat-db', 'xcat-network', 'xcat-unit-slurmctld', 'xcat-vip-10.89.0.100', 'fs-xcat', 'drbd-xcat'];
   const cases: [Event, string][] = [
@@ -50,7 +50,7 @@ test('what an administrator has to know is mailed', async (t) => {
   for (const [event, subject] of cases) t.equal(subjectOf(mail(event)), subject);
 });
 
-test('routine is not', async (t) => {
+test('routine events are not mailed', async (t) => {
   const mail = mailer(t);
   const events = [
     action('xcat-db', 'start', 0),
@@ -68,13 +68,13 @@ test('routine is not', async (t) => {
   for (const event of events) t.equal(mail(event), '', JSON.stringify(event));
 });
 
-test('a site adds resources of its own', async (t) => {
+test("the resources attribute adds a site's own resources to the alerts", async (t) => {
   const mail = mailer(t, { resources: 'fs-shared,lvm *' });
   for (const id of ['fs-shared', 'lvm:0']) t.equal(subjectOf(mail(action(id, 'stop', 1))), `${id} on mn2: stop: error`);
   t.equal(mail(action('fs', 'stop', 1)), '');
 });
 
-test('the text of an event stays on its line', async (t) => {
+test("an event's text cannot inject mail headers or extra lines", async (t) => {
   const odd = 'lost\r\nBcc: other@cluster.example\n\n.\n$(id) %s \\n';
   const mail = mailer(t)({ kind: 'node', node: odd, desc: odd, timestamp: odd, recipient: 'admin\nCc: x' });
   const [head = '', body = '', ...more] = mail.split('\n\n');

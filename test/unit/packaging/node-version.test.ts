@@ -36,8 +36,9 @@ const outcomes = {
   'echo v100.0.0': 'npm was run',
 };
 for (const [node, outcome] of Object.entries(outcomes))
-  test(`a node that does "${node}": ${outcome}`, async (t) => t.match(make(t, node, 'build').output, outcome));
+  test(`if the node command runs "${node}", make prints "${outcome}"`, async (t) =>
+    t.match(make(t, node, 'build').output, outcome));
 
-test('no package is made of a tree in which no files are found', async (t) => {
+test('packaging fails if the tree has no files', async (t) => {
   t.throws(() => filesBelow(t.testdir({ usr: {} })), /finds no files below/);
 });

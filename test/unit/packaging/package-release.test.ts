@@ -43,7 +43,7 @@ function releaseOf(top: string): string {
   });
 }
 
-test('each commit is higher than its parent, also within one second and with a clock that is behind', async (t) => {
+test("each commit's package release is higher than its parent's, even within one second or with a clock that is behind", async (t) => {
   const top = repository(t);
   const dates = [noon, noon, '2025-01-01T00:00:00Z', '2026-03-01T04:00:01-08:00'];
   const releases = dates.map((date) => commit(top, date));
@@ -54,7 +54,7 @@ test('each commit is higher than its parent, also within one second and with a c
   }
 });
 
-test('a shallow clone and an archive know the time of their commit', async (t) => {
+test("a shallow clone and a git archive derive the release from their commit's time", async (t) => {
   const top = repository(t);
   commit(top, noon);
   commit(top, '2026-03-02T12:00:00Z');

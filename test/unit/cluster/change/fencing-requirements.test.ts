@@ -30,7 +30,7 @@ nodelist {
 }
 `;
 
-test('names in the nodelist of corosync', async (t) => {
+test("every node in corosync's nodelist must have a name", async (t) => {
   t.same(corosyncNodes(corosync('name: mn2')), [
     { name: 'mn1', address: '10.0.0.1' },
     { name: 'mn2', address: '10.0.0.2' },
@@ -45,7 +45,7 @@ function requireFencing(live: Cib, fences: FenceRequest[] = [], corosync = '') {
   requireOfNodes(live, plannedFencing(readFencing(live), fences), ['mn1', 'mn2'], corosync);
 }
 
-test('fencing is required unless the risk is accepted in so many words', async (t) => {
+test('fencing is required unless --no-fencing is given', async (t) => {
   const property = (name: string, value: string) =>
     `<cluster_property_set id="p"><nvpair id="p1" name="${name}" value="${value}"/></cluster_property_set>`;
   const noDevice = await parseCib(cibText().replace(/<primitive id="fence".*?\/>/, ''));
@@ -73,7 +73,7 @@ test('fencing is required unless the risk is accepted in so many words', async (
   t.throws(() => requireFencing(bare, [], ''), { id: 'no-fencing', message: /no fencing device/ });
 });
 
-test('a device that somebody has disabled fences nobody', async (t) => {
+test('a disabled fence device does not count as fencing', async (t) => {
   const stopped = (id: string) =>
     `<meta_attributes id="${id}-meta"><nvpair id="${id}-role" name="target-role" value="Stopped"/></meta_attributes>`;
   const device = '<primitive id="fence" class="stonith" type="fence_dummy"';
@@ -87,7 +87,7 @@ test('a device that somebody has disabled fences nobody', async (t) => {
   t.equal(await failureOf(() => requireFencing(disabled, again)), 'no-fencing', 'it stays disabled');
 });
 
-test('a cluster that runs nothing unasked is refused', async (t) => {
+test('an opt-in cluster (symmetric-cluster=false) is refused unless it already has the group', async (t) => {
   const property =
     '<cluster_property_set id="p"><nvpair id="p1" name="symmetric-cluster" value="false"/></cluster_property_set>';
   requireSymmetry(await cib());
@@ -95,7 +95,7 @@ test('a cluster that runs nothing unasked is refused', async (t) => {
   requireSymmetry(await cib('<group id="g-xcat"><primitive id="xcat-vip"/></group>', '', property));
 });
 
-test('remote and guest nodes are nodes that resources could run on, though they are listed as resources', async (t) => {
+test('remote and guest nodes count as nodes, although the CIB lists them as resources', async (t) => {
   const guest =
     '<meta_attributes id="vm-meta"><nvpair id="vm-node" name="remote-node" value="guest1"/></meta_attributes>';
   const live = await cib(
@@ -104,7 +104,7 @@ test('remote and guest nodes are nodes that resources could run on, though they 
   t.same(allNodes(live), ['mn1', 'mn2', 'far', 'remote1', 'guest1']);
 });
 
-test('what unregistering takes away', async (t) => {
+test("unregistering removes only xcatha's resources, their constraints and its own properties", async (t) => {
   const group = '<group id="g-xcat"><primitive id="xcat-vip" class="ocf" provider="xcat" type="xcat-vip"/></group>';
   const live = await cib(
     group,
@@ -128,7 +128,7 @@ test('what unregistering takes away', async (t) => {
   t.equal(await failureOf(() => ownedObjects(taken)), 'id-taken');
 });
 
-test('a resource of somebody else in the group would be removed with it', async (t) => {
+test('foreign resources in the group are reported, since a removal would delete them', async (t) => {
   const primitive = (id: string) => `<primitive id="${id}" class="ocf" provider="pacemaker" type="Dummy"/>`;
   const group = (...ids: string[]) => cib(`<group id="g-xcat">${ids.map(primitive).join('')}</group>`);
   const own = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-services'];

@@ -26,10 +26,10 @@ async function written(resources: string, constraints: string) {
 test('a cluster that has rules on pingd keeps that attribute, and its scale', async (t) => {
   t.same(await written(ping('xcat-ping'), ourRule + siteRule), ['pingd', 'pingd', '1000']);
   const renamed = ping('xcat-ping', '<nvpair id="n" name="name" value="xcat-ping"/>');
-  t.same(await written(renamed, siteRule), ['pingd', 'pingd', '1000'], 'or gets it back');
+  t.same(await written(renamed, siteRule), ['pingd', 'pingd', '1000'], 'a renamed attribute is changed back to pingd');
 });
 
-test('any other cluster gets xcat-ping', async (t) => {
+test('the attribute is named xcat-ping if no rule of the site depends on it', async (t) => {
   const usualValues = ['xcat-ping', 'xcat-ping', '10000'];
   t.same(await written(ping('xcat-ping'), ourRule), usualValues);
   t.same(await written(ping('own-ping'), siteRule), usualValues, "the rule is about the site's own resource");

@@ -6,7 +6,7 @@ import { cluster, device, ipmi, request } from '../fencing/clusters';
 const wanted = [request('mn1', 'fence_ipmilan', { ip: '10.0.1.11', password: 'Grüße1' })];
 const stored = (password: string) => cluster([ipmi('fence-mn1', 'mn1', { ip: '10.0.1.11', password })]);
 
-test('a value that has been altered is named, and never quoted', async (t) => {
+test('a fence parameter that was altered in the CIB is reported by name, without its value', async (t) => {
   requireValues(wanted, await stored('Gr&#252;&#223;e1'));
   const altered = await stored('Gr&amp;#252;&amp;#223;e1');
   t.throws(() => requireValues(wanted, altered), {
@@ -14,10 +14,10 @@ test('a value that has been altered is named, and never quoted', async (t) => {
     message: /^password of fence-mn1 did not arrive(?!.*Gr)/,
   });
   t.match(fencingWarnings(altered, wanted), [/has fence-mn1 already, which stays as it is, with another password:/]);
-  t.same(fencingWarnings(await stored('Gr&#252;&#223;e1'), wanted), [], 'the same device is no cause for a warning');
+  t.same(fencingWarnings(await stored('Gr&#252;&#223;e1'), wanted), [], 'an identical device causes no warning');
 });
 
-test('so is unfencing that a template has left out', async (t) => {
+test('provides=unfencing that a template has omitted is reported', async (t) => {
   const cib = await cluster([device('fence-all', 'fence_scsi')]);
   t.throws(() => requireValues([request('all', 'fence_scsi')], cib), { message: /^meta provides of fence-all/ });
 });

@@ -27,11 +27,11 @@ function changed(from: string, to: string) {
   };
 }
 
-test('a cluster without the group', async (t) => {
-  const carried = reconcile(buildModel(usual, { storage, noFencing: true }), await cib());
-  t.equal(carried.isNew, true);
-  t.same(carried.kept, []);
-  t.same(carried.changes, [
+test('a cluster without the group gets all resources and constraints', async (t) => {
+  const result = reconcile(buildModel(usual, { storage, noFencing: true }), await cib());
+  t.equal(result.isNew, true);
+  t.same(result.kept, []);
+  t.same(result.changes, [
     'add group g-xcat of xcat-vip, xcat-shareddata, xcat-db, xcat-services',
     'add resource xcat-network beside the group, where xcat-shareddata is',
     'add order: start fs, then start g-xcat',
@@ -40,26 +40,26 @@ test('a cluster without the group', async (t) => {
   ]);
 });
 
-test('fencing is turned off under the name that counts: Pacemaker 3.0.2 has another one', async (t) => {
+test('--no-fencing sets fencing-enabled if the cluster uses that name, as Pacemaker 3.0.2 does', async (t) => {
   const named =
     '<cluster_property_set id="p"><nvpair id="p1" name="fencing-enabled" value="true"/></cluster_property_set>';
   const { changes } = reconcile(buildModel(usual, { storage, noFencing: true }), await cib('', '', named));
   t.equal(changes.at(-1), 'set the cluster property fencing-enabled=false, which is true now');
 });
 
-test('the same again changes nothing', async (t) => {
-  const carried = reconcile(buildModel(usual, { storage }), await registered());
-  t.equal(carried.isNew, false);
-  t.same([carried.changes, carried.kept, carried.outdated], [[], [], []]);
+test('registering the same configuration again changes nothing', async (t) => {
+  const result = reconcile(buildModel(usual, { storage }), await registered());
+  t.equal(result.isNew, false);
+  t.same([result.changes, result.kept, result.outdated], [[], [], []]);
   t.same(reconcile(model(), await registered()).changes, [], 'storage that is not named again stays');
 });
 
-test('a directory that is spelled with a slash at its end is the same one', async (t) => {
-  const carried = reconcile(
+test('a trailing slash on the directory is not a change', async (t) => {
+  const result = reconcile(
     buildModel(usual, { storage }),
     await registered(undefined, { directory: `${usual.directory}/` }),
   );
-  t.same(carried.changes, []);
+  t.same(result.changes, []);
 });
 
 test('meta attributes of the administrator stay', async (t) => {
@@ -74,19 +74,19 @@ test('meta attributes of the administrator stay', async (t) => {
     );
     return member(group(text));
   };
-  const carried = reconcile(buildModel(usual, { storage }), await registered(edit));
-  t.same(carried.changes, []);
-  t.same(carried.kept, [
+  const result = reconcile(buildModel(usual, { storage }), await registered(edit));
+  t.same(result.changes, []);
+  t.same(result.kept, [
     'g-xcat resource-stickiness=INFINITY',
     'g-xcat target-role=Stopped',
     'xcat-db is-managed=false',
   ]);
-  const loaded = render(carried.model, 'cib', templates);
-  t.match(loaded, /name="resource-stickiness" value="INFINITY"/, 'a merge would else set it back');
-  t.notMatch(loaded, /target-role|is-managed/, 'a merge leaves what it does not name');
+  const loaded = render(result.model, 'cib', templates);
+  t.match(loaded, /name="resource-stickiness" value="INFINITY"/, 'otherwise the merge would reset it');
+  t.notMatch(loaded, /target-role|is-managed/, 'the merge keeps attributes that are not named');
 });
 
-test('times and attributes of operations stay, also under another id', async (t) => {
+test("an administrator's operation timeouts, intervals and attributes are kept, even under another id", async (t) => {
   const edit = (text: string) => {
     const slower = changed(
       'id="xcat-db-start-0s" name="start" interval="0s" timeout="300s"',
@@ -98,15 +98,15 @@ test('times and attributes of operations stay, also under another id', async (t)
     );
     return rarer(slower(text));
   };
-  const carried = reconcile(model(), await registered(edit));
-  t.same(carried.changes, []);
-  t.same(carried.kept, ['xcat-vip monitor (depth 10) interval=300s', 'xcat-db start timeout=900s']);
-  const loaded = render(carried.model, 'cib', templates);
+  const result = reconcile(model(), await registered(edit));
+  t.same(result.changes, []);
+  t.same(result.kept, ['xcat-vip monitor (depth 10) interval=300s', 'xcat-db start timeout=900s']);
+  const loaded = render(result.model, 'cib', templates);
   t.match(loaded, /<op id="deep" name="monitor" interval="300s" timeout="20s">/);
   t.match(loaded, /<op id="xcat-db-start-0s" name="start" interval="0s" timeout="900s">/);
 });
 
-test('what is missing is added', async (t) => {
+test('missing meta attributes and operations are added', async (t) => {
   const edit = (text: string) => {
     const noMeta = changed(
       '<nvpair id="g-xcat-meta_attributes-failure-timeout" name="failure-timeout" value="1h"/>',
@@ -126,38 +126,38 @@ test('given parameters are set, others stay', async (t) => {
     'name="ip" value="10.0.0.100"/>',
     'name="ip" value="10.0.0.100"/><nvpair id="x" name="announce_count" value="9"/>',
   );
-  const carried = reconcile(model({ ip: '10.0.0.101', nic: 'eth1' }), await registered(edit, { hostname: 'xcatmn' }));
-  t.same(carried.changes, ['change xcat-vip ip from 10.0.0.100 to 10.0.0.101', 'set xcat-vip nic=eth1']);
-  const loaded = render(carried.model, 'cib', templates);
+  const result = reconcile(model({ ip: '10.0.0.101', nic: 'eth1' }), await registered(edit, { hostname: 'xcatmn' }));
+  t.same(result.changes, ['change xcat-vip ip from 10.0.0.100 to 10.0.0.101', 'set xcat-vip nic=eth1']);
+  const loaded = render(result.model, 'cib', templates);
   t.notMatch(loaded, /announce_count|hostname/);
 });
 
-test('a default that is given goes back only where there is something else', async (t) => {
+test('an explicit default is written only if the cluster has a different value', async (t) => {
   t.same(reconcile(model({ attach: 'symlink' }), await registered()).changes, []);
-  const carried = reconcile(model({ attach: 'symlink' }), await registered(undefined, { attach: 'bind' }));
-  t.same(carried.changes, ['change xcat-shareddata attach from bind to symlink']);
-  t.match(render(carried.model, 'cib', templates), /name="attach" value="symlink"/);
+  const result = reconcile(model({ attach: 'symlink' }), await registered(undefined, { attach: 'bind' }));
+  t.same(result.changes, ['change xcat-shareddata attach from bind to symlink']);
+  t.match(render(result.model, 'cib', templates), /name="attach" value="symlink"/);
 });
 
-test('sets that an administrator has named otherwise keep their names', async (t) => {
+test('attribute sets that an administrator has renamed keep their ids', async (t) => {
   const edit = (text: string) => text.replaceAll('xcat-vip-instance_attributes', 'params-of-vip');
-  const carried = reconcile(model({ nic: 'eth1' }), await registered(edit));
+  const result = reconcile(model({ nic: 'eth1' }), await registered(edit));
   t.match(
-    render(carried.model, 'cib', templates),
+    render(result.model, 'cib', templates),
     /<instance_attributes id="params-of-vip">\s*<nvpair id="params-of-vip-ip" name="ip" value="10.0.0.100"\/>\s*<nvpair id="params-of-vip-nic" name="nic" value="eth1"\/>/,
   );
 });
 
-test('other storage replaces the constraints', async (t) => {
-  const carried = reconcile(buildModel(usual, { storage: { id: 'drbd-clone', promoted: true } }), await registered());
-  t.same(idsOf(carried), ['g-xcat-after-storage', 'g-xcat-with-storage']);
-  t.same(carried.changes, [
+test('a different storage resource replaces the storage constraints', async (t) => {
+  const result = reconcile(buildModel(usual, { storage: { id: 'drbd-clone', promoted: true } }), await registered());
+  t.same(idsOf(result), ['g-xcat-after-storage', 'g-xcat-with-storage']);
+  t.same(result.changes, [
     'change: order: start fs, then start g-xcat becomes order: promote drbd-clone, then start g-xcat',
     'change: colocation: g-xcat where fs is becomes colocation: g-xcat where drbd-clone is promoted',
   ]);
 });
 
-test('nodes to keep off', async (t) => {
+test('location bans are added, removed and corrected to match the excluded nodes', async (t) => {
   const on = (...nodes: string[]) => buildModel(usual, { notOn: nodes });
   const barred = async (...nodes: string[]) =>
     cib(
@@ -170,7 +170,7 @@ test('nodes to keep off', async (t) => {
   ]);
   const same = reconcile(on('mn3'), await barred('mn3'));
   t.same([same.changes, same.outdated], [[], []]);
-  t.same(reconcile(model(), await barred('mn3')).changes, [], 'who says nothing of nodes changes nothing');
+  t.same(reconcile(model(), await barred('mn3')).changes, [], 'without a list of nodes, existing bans are kept');
   const joined = reconcile(on('mn4'), await barred('mn3', 'mn4'));
   t.same(joined.changes, ['remove location: g-xcat never on mn3', 'remove location: xcat-network never on mn3']);
   t.same(idsOf(joined), ['g-xcat-not-on-mn3', 'xcat-network-not-on-mn3']);
@@ -182,10 +182,10 @@ test('nodes to keep off', async (t) => {
   t.same(mended.changes.slice(2, 3), [
     'change: location: g-xcat on mn3 (score -10, resource-discovery always) becomes location: g-xcat never on mn3',
   ]);
-  t.same(idsOf(mended), ['g-xcat-not-on-mn3'], "the administrator's own is not touched");
+  t.same(idsOf(mended), ['g-xcat-not-on-mn3'], "the administrator's own constraint is not touched");
 });
 
-test('a file system that is to be mounted is registered once, and follows what is asked for', async (t) => {
+test('the Filesystem resource is registered once, and updated to match the options', async (t) => {
   const filesystem = { device: '/dev/a', type: 'xfs' };
   const wanted = (device = '/dev/a') => buildModel(usual, { filesystem: { ...filesystem, device } });
   t.match(reconcile(wanted(), await cib()).changes, [
@@ -226,7 +226,7 @@ test('--tune-cluster sets only the properties that have no value, and leaving it
   t.same(untuned.outdated, []);
 });
 
-test('fencing that is off already needs no change; fencing that is on is named', async (t) => {
+test('--no-fencing lists a change only if fencing is still enabled', async (t) => {
   const property = (value: string) =>
     cib(
       '',
@@ -240,29 +240,29 @@ test('fencing that is off already needs no change; fencing that is on is named',
 });
 
 /** As a version without xcat-network has registered it: xcat-services ran DNS and DHCP too. */
-function formerly(text: string): string {
+function withoutNetwork(text: string): string {
   return text
     .replace(/<primitive id="xcat-network".*?<\/primitive>/s, '')
     .replace(/<instance_attributes id="xcat-services-instance_attributes">.*?<\/instance_attributes>/s, '');
 }
 
-async function registeredFormerly(edit = (text: string) => text) {
+async function registeredWithoutNetwork(edit = (text: string) => text) {
   const xml = render(buildModel(usual, { storage }), 'cib', templates);
   const constraints = sectionOf(xml, 'constraints').replace(/<\w+ id="xcat-network[^>]*>/g, '');
-  return cib(edit(formerly(sectionOf(xml, 'resources'))), constraints);
+  return cib(edit(withoutNetwork(sectionOf(xml, 'resources'))), constraints);
 }
 
-test('a group of the former shape gets the network resource beside it', async (t) => {
-  const carried = reconcile(buildModel(usual, { storage }), await registeredFormerly());
-  t.equal(carried.isNew, false);
-  t.same(carried.changes, [
+test('a group registered without xcat-network gets that resource', async (t) => {
+  const result = reconcile(buildModel(usual, { storage }), await registeredWithoutNetwork());
+  t.equal(result.isNew, false);
+  t.same(result.changes, [
     'set xcat-services except=network',
     'add resource xcat-network beside the group, where xcat-shareddata is',
   ]);
-  t.same([carried.kept, carried.outdated], [[], []]);
+  t.same([result.kept, result.outdated], [[], []]);
 });
 
-test('what an administrator has told the services holds for the new resource too', async (t) => {
+test("a new xcat-network inherits the administrator's settings for xcat-services", async (t) => {
   const own = (text: string) => {
     const params = changed(
       'type="xcat-services">',
@@ -270,8 +270,8 @@ test('what an administrator has told the services holds for the new resource too
     );
     return changed('name="migration-threshold" value="3"', 'name="migration-threshold" value="5"')(params(text));
   };
-  const { model: merged, changes } = reconcile(buildModel(usual, { storage }), await registeredFormerly(own));
-  t.equal(changes[0], 'set xcat-services except=network', 'his list stays as it is');
+  const { model: merged, changes } = reconcile(buildModel(usual, { storage }), await registeredWithoutNetwork(own));
+  t.equal(changes[0], 'set xcat-services except=network', 'the services list is unchanged');
   const settings = (set: { readonly settings: readonly { name: string; value: string }[] }) =>
     Object.fromEntries(set.settings.map(({ name, value }) => [name, value]));
   t.same(settings(merged.network.resource.params), { except: 'xcatd,consoles', retries: '9', services: 'xcatd,named' });
@@ -282,11 +282,11 @@ test('what an administrator has told the services holds for the new resource too
   });
 });
 
-test('lists of services belong to the administrator once they are registered', async (t) => {
+test("an administrator's change to a registered service list is kept", async (t) => {
   const edit = changed('name="except" value="xcatd,consoles"', 'name="except" value="xcatd,consoles,ntp"');
-  const carried = reconcile(buildModel(usual, { storage }), await registered(edit));
-  t.same([carried.changes, carried.kept], [[], ['xcat-network except=xcatd,consoles,ntp']]);
-  t.match(render(carried.model, 'cib', templates), /value="xcatd,consoles,ntp"/);
+  const result = reconcile(buildModel(usual, { storage }), await registered(edit));
+  t.same([result.changes, result.kept], [[], ['xcat-network except=xcatd,consoles,ntp']]);
+  t.match(render(result.model, 'cib', templates), /value="xcatd,consoles,ntp"/);
 });
 
 test('a network resource whose constraints are gone gets them again', async (t) => {
@@ -299,7 +299,7 @@ test('a network resource whose constraints are gone gets them again', async (t) 
   ]);
 });
 
-test('ids that are something else', async (t) => {
+test('registration fails if one of its ids belongs to another resource', async (t) => {
   const others = [
     '<primitive id="g-xcat" class="ocf" provider="pacemaker" type="Dummy"/>',
     '<primitive id="xcat-vip" class="ocf" provider="heartbeat" type="IPaddr2"/>',
@@ -314,7 +314,7 @@ test('ids that are something else', async (t) => {
   }
 });
 
-test("another provider's resource of our name and type, in our group", async (t) => {
+test('a group member with our id and type but another provider is refused', async (t) => {
   const live = await registered(changed('provider="xcat" type="xcat-db"', 'provider="site" type="xcat-db"'));
   t.throws(() => reconcile(model(), live), {
     id: 'id-taken',
@@ -322,7 +322,7 @@ test("another provider's resource of our name and type, in our group", async (t)
   });
 });
 
-test('a group with a member missing is not completed behind the others', async (t) => {
+test('a group that lacks a member is refused, and the member is not appended', async (t) => {
   const live = await registered((text) => text.replace(/<primitive id="xcat-db".*?<\/primitive>/s, ''));
   t.throws(() => reconcile(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
 });

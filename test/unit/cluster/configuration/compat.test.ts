@@ -33,14 +33,14 @@ test("a site's copy of the templates of release 3e3a6b7 gives the same configura
   }
 });
 
-test('it gets the DRBD resources too, if they are needed', async (t) => {
+test('the templates of release 3e3a6b7 also produce the DRBD resources', async (t) => {
   const model = buildModel(usual, { filesystem: { device: '/dev/drbd0', type: 'ext4' }, further: [drbdClone(false)] });
   const ofDrbd = (text: string) => statements(text).filter((line) => line.includes('drbd'));
   for (const format of formats)
     t.same(ofDrbd(render(model, format, old)), ofDrbd(render(model, format, templates)), format);
 });
 
-test('where such a template cannot be completed, the error says what it lacks', async (t) => {
+test('if an old template cannot be completed, the error says what it lacks', async (t) => {
   const text = readFileSync(join(old, 'group.pcs'), 'utf8').replace('{{#each pings}}', '# ours {{#each pings}}');
   t.throws(() => render(buildModel(usual), 'pcs', t.testdir({ 'group.pcs': text })), {
     id: 'bad-template',

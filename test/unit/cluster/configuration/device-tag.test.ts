@@ -51,7 +51,7 @@ test('paths and NFS exports stay as they are', async (t) => {
   }
 });
 
-test('what is not exactly one tag with a value is refused', async (t) => {
+test('a malformed or unknown device tag is refused', async (t) => {
   const wrong = ['UUID=', 'LABEL=""', 'LABEL="open', 'LABEL=..', 'LABEL=a\nb', 'UUID=../sda', 'UUID=a:/b', 'TYPE=xfs'];
   for (const device of [...wrong, `UUID=${uuid} TYPE=xfs`, `LABEL="xcat" UUID="${uuid}"`]) {
     t.match(fileSystemProblems({ device, fstype: 'xfs' }), [/^--device must be/], JSON.stringify(device));

@@ -22,7 +22,7 @@ test('a fencing device is read from its text, and its secret from a file', async
   });
 });
 
-test('what cannot be one is refused by name, and no secret is repeated', async (t) => {
+test('an invalid --fence value is refused with the reason, without echoing a secret', async (t) => {
   const cases: [string, RegExp][] = [
     ['', /must be NODE=AGENT/],
     ['mn1', /must be NODE=AGENT/],
@@ -44,7 +44,7 @@ test('what cannot be one is refused by name, and no secret is repeated', async (
   t.equal(secondDeviceProblem(['mn1=a', 'mn2=a']), undefined);
 });
 
-test('a file with a secret is there, for root alone, and not empty', async (t) => {
+test('a secret file must exist, be private and not be empty', async (t) => {
   const directory = t.testdir({ open: 'x', empty: '\nx' });
   chmodSync(join(directory, 'open'), 0o644);
   chmodSync(join(directory, 'empty'), 0o600);
@@ -68,7 +68,7 @@ test('enclosing quotes and blanks after a comma are not part of a value', async 
   t.match(fenceProblem('mn1=fence_x:ip=""'), /where key=value/);
 });
 
-test('a password is taken as it was saved, refused where the CIB would alter it, and warned of where the agent would', async (t) => {
+test('a password is read verbatim; it is refused if the CIB would alter it, and gets a warning if the agent would', async (t) => {
   const file = join(t.testdir(), 'password');
   const read = (content: string | Buffer) => {
     writeFileSync(file, content, { mode: 0o600 });

@@ -4,7 +4,7 @@ import { render } from '../../../../lib/cluster/configuration/render';
 import { optionProblems, resourceDefinitions } from '../../../../lib/cluster/configuration/resources';
 import { fullModel, templates, usual } from '../sources';
 
-/** The resources of a model that xcatha has the agents of. */
+/** The resources of a model that use xcatha's agents. */
 function resourcesOf({ resources, network }: ClusterModel) {
   return [...resources, network.resource];
 }
@@ -39,13 +39,13 @@ test('monitors of one member have different intervals: Pacemaker tells operation
   }
 });
 
-test('every id is there once', async (t) => {
+test('all ids in the CIB XML are unique', async (t) => {
   const ids = [...render(fullModel(), 'cib', templates).matchAll(/ id="([^"]*)"/g)].map((match) => match[1]);
   t.ok(ids.length > 40);
   t.same(ids, [...new Set(ids)]);
 });
 
-test('only what was given and is no default is written', async (t) => {
+test('only parameters that were given and differ from their default are written', async (t) => {
   const settings = (options: object) =>
     resourcesOf(buildModel({ ...usual, ...options })).flatMap((member) =>
       member.params.settings.map(({ name, value }) => `${member.id} ${name}=${value}`),
@@ -68,7 +68,7 @@ test('cluster properties are set only on request', async (t) => {
   t.same(names({ tuneCluster: true }), ['load-threshold', 'transition-delay', 'stonith-max-attempts']);
 });
 
-test('options are judged by the rules of the parameters', async (t) => {
+test('options are validated by the rules of the agent parameters', async (t) => {
   t.same(optionProblems(usual), []);
   const problemOf = (texts: object) =>
     optionProblems({ ...usual, ...texts }).map(({ option, problem }) => `${option}: ${problem}`);
@@ -82,7 +82,7 @@ test('options are judged by the rules of the parameters', async (t) => {
   ]);
 });
 
-test('each device has who decides before it, and a node with one of its own that for all as its second', async (t) => {
+test("each fencing level starts with an arbiter, and a device for all nodes comes after a node's own device", async (t) => {
   const fence = (node: string, agent = 'fence_x') => ({ node, agent, params: {} });
   const levels = (...nodes: string[]) =>
     buildModel(usual, { fences: nodes.map((node) => fence(node)) }).arbiter?.levels.map(

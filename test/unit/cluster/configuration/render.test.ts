@@ -8,15 +8,15 @@ import { expected, fullModel, templates, usual } from '../sources';
 const extension = { crm: 'crm', pcs: 'pcs', cib: 'xml' };
 
 for (const format of formats) {
-  test(`${format}: the usual site`, async (t) => {
+  test(`${format}: the minimal configuration renders as expected`, async (t) => {
     t.equal(render(buildModel(usual), format, templates), expected(`usual.${extension[format]}`));
   });
 
-  test(`${format}: everything decided, promoted storage, no fencing`, async (t) => {
+  test(`${format}: a configuration with every option, promoted storage and no fencing renders as expected`, async (t) => {
     t.equal(render(fullModel(), format, templates), expected(`full.${extension[format]}`));
   });
 
-  test(`${format}: a Filesystem as storage`, async (t) => {
+  test(`${format}: the group is ordered after and colocated with a Filesystem resource`, async (t) => {
     const text = render(buildModel(usual, { storage: { id: 'fs', promoted: false } }), format, templates);
     t.equal(text.includes('romote'), false, 'nothing is promoted');
     t.match(
@@ -45,7 +45,7 @@ for (const format of formats) {
   });
 }
 
-test('all templates are tried before one is needed', async (t) => {
+test('checkTemplates reports a missing or invalid template of any format', async (t) => {
   checkTemplates(templates);
   t.throws(() => checkTemplates('/nonexistent'), { id: 'bad-template', code: 2 });
   const own = t.testdir();

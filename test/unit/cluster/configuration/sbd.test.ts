@@ -7,7 +7,7 @@ const configuration = (device: string) => (file: string) =>
     ? `# SBD_DEVICE="/dev/old"\nSBD_PACEMAKER=yes\n${device}\nSBD_WATCHDOG_TIMEOUT=5\n`
     : undefined;
 
-test('the disks of SBD fence every node', async (t) => {
+test('the disks in SBD_DEVICE become one fence_sbd device for all nodes', async (t) => {
   const device = 'SBD_DEVICE="/dev/disk/by-id/a; /dev/disk/by-id/b"';
   t.same(sbdFence(configuration(device)), {
     node: 'all',
@@ -21,7 +21,7 @@ test('the disks of SBD fence every node', async (t) => {
   );
 });
 
-test('SBD that is not configured, or has no disk, is refused with what to do', async (t) => {
+test('SBD that is not configured or has no disk is refused with advice', async (t) => {
   const unconfigured = /no \/etc\/sysconfig\/sbd and no \/etc\/default\/sbd: configure SBD/;
   t.throws(() => sbdFence(() => undefined), { id: 'fence-unknown', message: unconfigured });
   for (const text of ['', 'SBD_DEVICE=', 'SBD_DEVICE=""', 'SBD_DEVICE=" ; "']) {

@@ -6,7 +6,7 @@ import { resolveStorage } from '../../../../lib/cluster/state/storage';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { cib, cibText, failureOf, templates, usual } from '../sources';
 
-test('without a cluster the text says it all', async (t) => {
+test('without a cluster, --after is parsed from its text alone', async (t) => {
   t.same(readStorage('fs'), { id: 'fs', promoted: false });
   t.same(readStorage('drbd-clone:promoted'), { id: 'drbd-clone', promoted: true });
   for (const text of ['', ':promoted', 'a b', 'fs:started', '-x', 'g-xcat', 'xcat-db', 'g-xcat:promoted']) {
@@ -14,7 +14,7 @@ test('without a cluster the text says it all', async (t) => {
   }
 });
 
-test('the cluster knows what the resource is', async (t) => {
+test('with a cluster, --after is resolved against the resources in the CIB', async (t) => {
   const live = await cib(
     '<group id="g"><primitive id="inner" class="ocf" provider="pacemaker" type="Dummy"/></group><master id="old"><primitive id="old-drbd" class="ocf" provider="linbit" type="drbd"/></master>',
   );
@@ -50,7 +50,7 @@ test('the name of the role depends on the schema of the cluster', async (t) => {
   }
 });
 
-test('what the cluster does not have', async (t) => {
+test('--after refuses an unknown resource, and :promoted on one that is not promotable', async (t) => {
   const live = await cib();
   t.equal(await failureOf(() => resolveStorage('nothing', live)), 'after-unknown');
   t.equal(await failureOf(() => resolveStorage('drbd-clone-meta', live)), 'after-unknown', 'an id of something else');
@@ -60,7 +60,7 @@ test('what the cluster does not have', async (t) => {
   });
 });
 
-test('a fencing device is no storage', async (t) => {
+test('--after refuses a fence device', async (t) => {
   const device = (id: string) => `<primitive id="${id}" class="stonith" type="fence_dummy"/>`;
   const live = await cib(
     `<clone id="c">${device('inner')}</clone><group id="g">${device('one')}${device('two')}</group>`,

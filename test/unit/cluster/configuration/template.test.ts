@@ -21,7 +21,7 @@ test('a tag alone on its line leaves no line behind', async (t) => {
   t.equal(fill(text, { yes: [{}], no: [] }), 'a\nb\nd e\n');
 });
 
-test('a note at the start of a line ends where it ends', async (t) => {
+test('a comment at the start of a line does not hide the rest of the line', async (t) => {
   t.equal(fill('{{! note }} {{a}} {{#if a}}x{{/if}}\n', { a: '1' }), ' <1> x\n');
 });
 
@@ -33,7 +33,7 @@ test('braces and backslashes next to a tag are literal text, as a shell script n
   t.equal(fill('{{!-- one }}\nkept\n{{!-- two --}}\n', {}), 'kept\n');
 });
 
-test('mistakes are named with file and line', async (t) => {
+test('template errors are reported with file and line', async (t) => {
   const mistake = (text: string) => {
     try {
       return fill(text, { a: '1', list: [] });
@@ -50,7 +50,7 @@ test('mistakes are named with file and line', async (t) => {
   t.equal(mistake('{{constructor}}'), 'a.crm line 1: {{constructor}} is not a known variable here');
 });
 
-test("a site's templates: a file that lacks, a name that nobody knows", async (t) => {
+test('a missing template file or an unknown variable gives bad-template', async (t) => {
   const directory = t.testdir({ 'group.pcs': 'ok {{group}}\n{{vip}}\n' });
   t.throws(() => render(buildModel(usual), 'crm', directory), {
     id: 'bad-template',
@@ -64,7 +64,7 @@ test("a site's templates: a file that lacks, a name that nobody knows", async (t
   });
 });
 
-test('templates belong to the program, not to the current directory', async (t) => {
+test('templates are found relative to the executable, not the working directory', async (t) => {
   const root = t.testdir({ usr: { lib: { xcatha: { xcatha: '' } }, share: {} }, here: { 'crm-templates': {} } });
   setSelfCommand([join(root, 'usr/lib/xcatha/xcatha')]);
   const cwd = process.cwd();

@@ -31,7 +31,7 @@ test('the arbiter is put in front of devices that are there already', async (t) 
   ]);
 });
 
-test('once registered, it follows the address, also where no device is named again', async (t) => {
+test('a registered arbiter is updated to a new virtual address, even without --fence', async (t) => {
   t.same(registration(await registered(), bothNodes).changes, []);
   t.same(registration(await registered(), [], { ...usual, ip: '10.0.0.101' }).changes, [
     'change fence-xcatha ip from 10.0.0.100 to 10.0.0.101',
@@ -72,7 +72,7 @@ test('a level that has lost its device is repaired', async (t) => {
   const renamed = await registered(emptied, [mn1Device, ipmi('bmc2', 'mn2')]);
   t.equal(planned(renamed)[1], 'mn2 1: fence-xcatha,bmc2');
   const twoSupplies = await registered(emptied, [mn1Device, ipmi('pdu-a', 'mn2'), ipmi('pdu-b', 'mn2')]);
-  t.equal(planned(twoSupplies)[1], 'mn2 1: fence-xcatha,pdu-a,pdu-b', 'neither may count alone');
+  t.equal(planned(twoSupplies)[1], 'mn2 1: fence-xcatha,pdu-a,pdu-b', 'both power supplies are in one level');
 });
 
 test('an empty level for which there is no device is removed', async (t) => {

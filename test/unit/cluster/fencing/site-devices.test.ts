@@ -91,7 +91,7 @@ test("a new device that the site's own levels would not use is pointed out", asy
   t.match(fencingWarnings(cib, bothNodes), [/^the fencing levels of mn1 do not name fence-mn1/]);
 });
 
-test('kdump alone is no fencing, nor is diskless SBD on two nodes without a quorum device', async (t) => {
+test('neither kdump alone nor diskless SBD on two nodes without a quorum device counts as fencing', async (t) => {
   t.match(refusal(await cluster([kdump])), /mn1 has no fencing device but kdump/);
   t.match(refusal(await cluster([]), [request('all', 'fence_kdump')]), /but kdump/);
   t.match(refusal(await cluster([kdump, ...ownDevices], [level('mn1', 1, 'kdump', 'own')])), /give it a fencing level/);
@@ -100,7 +100,7 @@ test('kdump alone is no fencing, nor is diskless SBD on two nodes without a quor
   t.equal(refusal(await cluster([], [], diskless), [], quorumDevice), undefined);
 });
 
-test('behind the arbiter, a device does for "off" what it did for "reboot"', async (t) => {
+test('a device behind the arbiter gets its "reboot" settings copied to "off"', async (t) => {
   const slow = ipmi('fence-mn1', 'mn1', { pcmk_reboot_timeout: '3min', pcmk_reboot_retries: '4' });
   const decided = ipmi('fence-mn2', 'mn2', {
     pcmk_reboot_timeout: '200',
@@ -143,7 +143,7 @@ test("SBD's timeouts cover the disk's msgwait", async (t) => {
   t.equal(fencingGap(plannedFencing(present, []), 'mn1', ''), undefined, 'the set-up repairs that');
 });
 
-test("the management node's head start outlasts every fencing delay", async (t) => {
+test('tie_delay is raised to exceed every fencing delay', async (t) => {
   const delayed = async (params: Record<string, string>, properties = {}, more: string[] = []) =>
     settings(
       await cluster(
@@ -189,7 +189,7 @@ test('a removal keeps any order of devices, and undoes what was set for the arbi
   );
   t.same(lines(levelsWithoutArbiter(cib)), ['mn1 1: kdump', 'mn1 2: fence-mn1']);
   const own = await cluster([arbiter, ...ownDevices], [level('mn1', 1, 'fence-xcatha,fence-mn1', 'fl-mn1-1')]);
-  t.same(lines(levelsWithoutArbiter(own)), ['mn1 1: fence-mn1'], "so does a single level of the site's");
+  t.same(lines(levelsWithoutArbiter(own)), ['mn1 1: fence-mn1'], "a site's single level is kept too");
   const adapted = device('sbd', 'fence_sbd', { pcmk_off_action: 'reboot', devices: '/dev/x' }).replace(
     'sbd-params-pcmk',
     'sbd-xcatha-pcmk',

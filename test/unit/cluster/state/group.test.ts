@@ -6,7 +6,7 @@ import { clusterNodes, fencingState } from '../../../../lib/pacemaker/cib';
 import { parseSituation } from '../../crm-mon';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../sources';
 
-test('nodes, fencing and parameters as configured', async (t) => {
+test('nodes, fencing state and resource parameters are read from the CIB', async (t) => {
   const xml = render(buildModel({ ...usual, nic: 'eth0' }), 'cib', templates);
   const live = await cib(sectionOf(xml, 'resources'));
   t.same(clusterNodes(live), ['mn1', 'mn2'], 'a remote node cannot be the management node');
@@ -21,7 +21,7 @@ test('nodes, fencing and parameters as configured', async (t) => {
   t.equal(registeredParameters(await cib()), undefined);
 });
 
-test('of two sets that stop the group and start it the first one counts', async (t) => {
+test('if two meta attribute sets disagree on target-role, the first one wins', async (t) => {
   const xml = sectionOf(render(buildModel(usual), 'cib', templates), 'resources');
   const sets = ['Stopped', 'Started'].map(
     (role, at) =>
@@ -33,7 +33,7 @@ test('of two sets that stop the group and start it the first one counts', async 
   t.same(stoppedOnPurpose(await live(1, 0)), []);
 });
 
-test('what runs where, from crm_mon of Pacemaker 2.1.5', async (t) => {
+test('node and resource states are parsed from crm_mon of Pacemaker 2.1.5', async (t) => {
   const status = await parseSituation(expected('crm_mon-started.xml'));
   t.same(status.nodes, [
     { name: 'mn1', id: '1', online: true, isMember: true, standby: false, maintenance: false, unclean: false },
@@ -51,7 +51,7 @@ test('what runs where, from crm_mon of Pacemaker 2.1.5', async (t) => {
   );
 });
 
-test('a node that just leaves the cluster is neither online nor in standby', async (t) => {
+test('a node that is leaving the cluster is neither online nor in standby', async (t) => {
   // As recorded while "systemctl stop pacemaker" ran there.
   const leaving = (text: string) => text.replace(/(<node name="mn1"[^>]*) standby="false"/, '$1 standby="true"');
   const pending = (text: string) => text.replace(/(<node name="mn1"[^>]*) pending="false"/, '$1 pending="true"');
@@ -60,7 +60,7 @@ test('a node that just leaves the cluster is neither online nor in standby', asy
   t.match((await parseSituation(leaving(text))).nodes[0], { name: 'mn1', online: true, standby: true });
 });
 
-test('no active node where a member is stopped, has failed, or is active twice', async (t) => {
+test('there is no active node if a member is stopped, has failed, or runs on two nodes', async (t) => {
   const text = expected('crm_mon-started.xml');
   const db = /(<resource id="xcat-db"[^>]*) role="Started"([^>]*)>\s*(<node[^>]*>)\s*<\/resource>/;
   t.match(text, db);
@@ -70,7 +70,7 @@ test('no active node where a member is stopped, has failed, or is active twice',
   const twice = await parseSituation(text.replace(db, '$1 role="Started"$2>$3<node name="mn2" id="2"/></resource>'));
   t.equal(twice.activeNode, undefined);
   t.same(twice.resources[2]?.nodes, ['mn1', 'mn2']);
-  // As recorded of a start that failed, until the cluster has stopped what it left.
+  // As recorded after a failed start, before the recovery stop.
   const failed = await parseSituation(
     text.replace(db, '$1 role="Started"$2>$3</resource>').replace(/(xcat-db"[^>]* failed=)"false"/, '$1"true"'),
   );
@@ -78,17 +78,17 @@ test('no active node where a member is stopped, has failed, or is active twice',
   t.match(failed.resources[2], { role: 'Started', failed: true, nodes: ['mn1'] });
 });
 
-test('the network resource is a member, where it starts', async (t) => {
+test('xcat-network is listed among the members in start order', async (t) => {
   const beside = '</group><resource id="xcat-network" role="Stopped" managed="true" failed="false"/>';
   const status = await parseSituation(expected('crm_mon-started.xml').replace('</group>', beside));
   t.same(
     status.resources.map(({ id }) => id),
     ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db', 'xcat-services'],
   );
-  t.equal(status.activeNode, undefined, 'without it the management node is not whole');
+  t.equal(status.activeNode, undefined, 'no node is active while xcat-network is stopped');
 });
 
-test('no group, no XML', async (t) => {
+test('a cluster without the group has no active node, and output that is not XML is an error', async (t) => {
   const none = await parseSituation('<pacemaker-result><nodes/><resources/></pacemaker-result>');
   t.match(none, { nodes: [], resources: [], activeNode: undefined });
   t.equal(await failureOf(() => parseSituation('Connection refused')), 'unreadable-xml');

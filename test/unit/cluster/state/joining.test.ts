@@ -38,7 +38,7 @@ test('a node whose Pacemaker has just started is waited for', async (t) => {
   t.same(await onNode(t, stages), { seconds: 4, lines: 1 });
 });
 
-test('for a minute at most', async (t) => {
+test('the wait for a node to join ends after a minute', async (t) => {
   t.same(await onNode(t, [new Error('down')]), { seconds: 60, lines: 1 });
 });
 

@@ -31,7 +31,7 @@ const stop = {
   reason: '[db-hung] it hangs, @ all',
 };
 
-test('an operation is followed from its beginning to its end, as exactly as the log has it', (t) => {
+test("an operation's start and end are parsed with the precision of the log's timestamps", (t) => {
   const second = Date.parse('2026-12-17T11:00:01Z') / 1000;
   const [exact, ...others] = parseLog(lines('.250'), names, now).operations;
   t.match(exact, { ...stop, since: second + 0.25, ended: second + 2.25, exact: true });
@@ -40,7 +40,7 @@ test('an operation is followed from its beginning to its end, as exactly as the 
   t.end();
 });
 
-test('what the CIB remembers gets the better times; what it has forgotten comes behind', (t) => {
+test("merging gives CIB operations the log's precise times, and appends those that only the log has", (t) => {
   const log = parseLog(lines('.250'), names, now);
   const remembered: OperationRecord = {
     ...stop,
@@ -53,7 +53,7 @@ test('what the CIB remembers gets the better times; what it has forgotten comes 
   t.end();
 });
 
-test('lines have no year: the latest possible one', (t) => {
+test('a log timestamp, which has no year, gets the latest year that is not in the future', (t) => {
   const lost = 'Node mn2 state is now lost | nodeid=2 previous=member';
   const text = line('Dec 31 23:59:59.500', lost, 'controld') + line('Dec 31 23:59:59.600', lost, 'attrd');
   const { notices } = parseLog(text, names, new Date('2027-01-01T03:00:00Z'));

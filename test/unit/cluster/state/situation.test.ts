@@ -5,7 +5,7 @@ import { recorded } from '../../check/samples';
 import { parseSituation } from '../../crm-mon';
 import { cib, failureOf } from '../sources';
 
-test('what crm_mon of Pacemaker 2.1.5 says of a member that is degraded', async (t) => {
+test('a degraded member is parsed from crm_mon of Pacemaker 2.1.5', async (t) => {
   const situation = await parseSituation(recorded('crm_mon-degraded.xml'));
   t.match(situation, { mayAct: true, release: '2.1.5', maintenanceMode: false, activeNode: 'mn2', fencing: [] });
   t.same(situation.failures, [
@@ -23,7 +23,7 @@ test('what crm_mon of Pacemaker 2.1.5 says of a member that is degraded', async 
   ]);
 });
 
-test('a reason that crm_mon has escaped twice is shown as its text shows it', async (t) => {
+test('an exit reason that crm_mon has escaped twice is decoded', async (t) => {
   const twice =
     '&amp;quot;site.master&amp;quot; &amp;lt;none&amp;gt; &amp;amp; it&amp;apos;s &amp;amp;quot;so&amp;amp;quot;';
   const text = recorded('crm_mon-degraded.xml').replace('http: unit apache2 has no process', twice);
@@ -31,7 +31,7 @@ test('a reason that crm_mon has escaped twice is shown as its text shows it', as
   t.equal(failures[0]?.reason, `"site.master" <none> & it's &quot;so&quot; [service-degraded]`);
 });
 
-test('what it says after a node was fenced', async (t) => {
+test('the fencing history is parsed from crm_mon', async (t) => {
   const { fencing, failures, nodes } = await parseSituation(recorded('crm_mon-fenced.xml'));
   t.same(failures, []);
   t.same(fencing, [
@@ -65,11 +65,11 @@ test('fail counts come with their migration thresholds', async (t) => {
   );
 });
 
-test('what the cluster remembers of each operation', async (t) => {
+test("the operation history is read from the CIB's status section", async (t) => {
   const history = operations(await parseCib(recorded('cib-fenced.xml')));
   const start = history.find(({ resource, task }) => resource === 'xcat-services' && task === 'start');
   t.match(start, { node: 'mn1', code: 0, interval: 0, reason: '' });
-  t.ok(start && start.ended >= start.since + 1, 'a start takes its time');
+  t.ok(start && start.ended >= start.since + 1, 'the end time includes the duration');
   t.equal(history.find(({ resource, interval }) => resource === 'xcat-vip' && interval === 60_000)?.task, 'monitor');
   t.same(operations(await cib()), [], 'an empty status section');
 });
@@ -80,7 +80,7 @@ test('an operation that is still under way has no result', async (t) => {
   t.notOk(history.some(({ resource, task }) => resource === 'xcat-vip' && task === 'start'));
 });
 
-test('fail counts', async (t) => {
+test('non-zero fail counts are read from the CIB', async (t) => {
   const count = (name: string, value: string) => `<nvpair id="${name}" name="${name}" value="${value}"/>`;
   const more = count('fail-count-xcat-db#start_0', 'INFINITY') + count('fail-count-xcat-vip#monitor_10000', '0');
   const text = recorded('cib-fenced.xml').replace('<nvpair id="status-1-.feature-set"', `${more}$&`);

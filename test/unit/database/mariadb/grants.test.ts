@@ -5,12 +5,12 @@ function missing(...grants: string[]): string[] {
   return missingPrivileges(grants.join('\n'));
 }
 
-test('root has what the set-up needs', async (t) => {
+test("MariaDB's root account has the privileges that the set-up needs", async (t) => {
   const login = "IDENTIFIED VIA mysql_native_password USING 'invalid' OR unix_socket";
   t.strictSame(missing(`GRANT ALL PRIVILEGES ON *.* TO \`root\`@\`localhost\` ${login} WITH GRANT OPTION`), []);
 });
 
-test('so has an account with just those privileges, also by a role or a pattern', async (t) => {
+test('an account with just the required privileges is accepted, also through a role or a pattern', async (t) => {
   const grants = [
     'GRANT `dba` TO `a`@`localhost`',
     'GRANT RELOAD, CREATE USER ON *.* TO `dba`',
@@ -20,7 +20,7 @@ test('so has an account with just those privileges, also by a role or a pattern'
   t.strictSame(missing(...grants), []);
 });
 
-test('what an account lacks is named', async (t) => {
+test('missing privileges are listed', async (t) => {
   t.strictSame(missing('GRANT USAGE ON *.* TO `a`@`localhost`', 'GRANT SELECT ON `mysql`.* TO `a`@`localhost`'), [
     'CREATE USER',
     'ALL on xcatdb.*',

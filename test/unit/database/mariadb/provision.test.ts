@@ -3,7 +3,7 @@ import { withoutAccess } from '../../../../lib/database/mariadb/provision';
 
 const [mn1, mn2, vip] = ['10.88.0.1', '10.88.0.2', '10.88.0.100'];
 
-test('what mysqlsetup leaves lets its own node in alone, though an account fits every host', async (t) => {
+test('the accounts from mysqlsetup give access only to their own node, although one matches every host', async (t) => {
   const accounts = [
     { host: '%', mayUse: false },
     { host: 'localhost', mayUse: true },
@@ -12,7 +12,7 @@ test('what mysqlsetup leaves lets its own node in alone, though an account fits 
   t.same(withoutAccess(accounts, [mn1, mn2, vip]), [mn2, vip]);
 });
 
-test('the account that names a host most exactly counts, whatever the others may do', async (t) => {
+test('the account with the most specific host pattern decides on access', async (t) => {
   const accounts = [
     { host: '%', mayUse: true },
     { host: '10.88.0.%', mayUse: false },
@@ -23,6 +23,6 @@ test('the account that names a host most exactly counts, whatever the others may
   t.same(withoutAccess(accounts, [mn1, mn2, vip, '192.0.2.1', '10.99.0.7']), [mn2, '10.99.0.7']);
 });
 
-test('without an account nobody is let in', async (t) => {
+test('a host without an account has no access', async (t) => {
   t.same(withoutAccess([], [mn1]), [mn1]);
 });

@@ -35,7 +35,7 @@ sqlite3 -cmd '.timeout 60000' '${from}/hosts.sqlite' '${change}'`;
   t.same([sql(to, 'hosts', 'SELECT n FROM t'), sql(to, 'site', 'SELECT n FROM t')], ['1', '1']);
 });
 
-test('a damaged table is named, and is no backup', async (t) => {
+test('a damaged table fails the snapshot, and the error names it', async (t) => {
   const { from, to } = tables(t, 'hosts', 'site');
   writeFileSync(join(from, 'mac.sqlite'), 'x'.repeat(4096));
   await t.rejects(snapshotTables(from, to, never), /from\/mac\.sqlite/);

@@ -24,7 +24,7 @@ function askOnce(service: 'xcatd' | 'http', site: Partial<SiteTable>, urls: Serv
   return prove(service, target, new AbortController().signal, Deadline.in(0));
 }
 
-test('xcatd has to name its database, at the port of the site table', async (t) => {
+test('xcatd passes the drill only if it reports its database on the port from the site table', async (t) => {
   const words = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mn -keyout -'.split(' ');
   const pem = execFileSync('openssl', words, { stdio: 'pipe' });
   let reply = '<data>dbengine=Pg</data>';
@@ -38,7 +38,7 @@ test('xcatd has to name its database, at the port of the site table', async (t) 
   t.match(await askOnce('xcatd', { xcatdPort }), { result: 'failed', detail: /: Permission denied for request$/ });
 });
 
-test('the web server has to know /install', async (t) => {
+test('the web server passes the drill only if it serves /install', async (t) => {
   let status = 200;
   const httpPort = await portOf(
     t,
@@ -50,7 +50,7 @@ test('the web server has to know /install', async (t) => {
   }
 });
 
-test('without directory listings, it has to serve a postscript', async (t) => {
+test('without directory listings, the web server must serve a postscript', async (t) => {
   let status = 200;
   const server = createHttpServer(({ url }, response) => response.writeHead(url === '/install/' ? 403 : status).end());
   const httpPort = await portOf(t, server);

@@ -120,7 +120,7 @@ test('the resource file has the sections and handlers of the version', async (t)
   t.match(current, 'on "mn2" { node-id 1; address ipv6 [fd00::2]:7790; }');
 });
 
-test("another disk leaves the administrator's changes in the resource file", async (t) => {
+test("changing the disk keeps the administrator's edits to the resource file", async (t) => {
   const tuned = (disk: string) => resourceText('set-1', record, disk, 8).replace('disk {', 'disk {\n c-max-rate 1G;');
   t.equal(withDisk(tuned('/dev/sdb'), '/dev/vg/new'), tuned('/dev/vg/new'));
   t.same([isFileOfSet(tuned('/dev/sdb'), 'set-1'), isFileOfSet(tuned('/dev/sdb'), 'set')], [true, false]);

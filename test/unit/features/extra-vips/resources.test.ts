@@ -32,7 +32,7 @@ test('the values of --extra-vip are read in canonical form', async (t) => {
   t.same([...ids, 'xcat-vip', 'xcat-vip6', 'xcat-vip-beef'].filter(isAddressId), ids);
 });
 
-test('each bad value is named, with what is wrong', async (t) => {
+test('each invalid --extra-vip value is reported with the reason', async (t) => {
   const problemOf = (...extraVips: string[]) => extraVipProblems({ extraVips, ip: '10.0.0.100', ping: ['10.0.0.9'] });
   for (const [text, expected] of [
     ['', /must be ADDRESS/],
@@ -55,7 +55,7 @@ test('each bad value is named, with what is wrong', async (t) => {
   ]);
 });
 
-test("all formats have the addresses, also by a site's copy of older templates", async (t) => {
+test("every format includes the extra addresses, also with a site's copy of older templates", async (t) => {
   const old = join(sourceTree, 'test/unit/cluster/templates-3e3a6b7');
   for (const directory of [templates, old]) {
     for (const format of formats) {
@@ -84,7 +84,7 @@ test('a further address starts before the database only with PostgreSQL, also wi
   t.same(reconcile(modelFor('postgresql'), await registered(modelFor('postgresql'))).changes, []);
 });
 
-test('a template without a place for them is refused only if there are any', async (t) => {
+test('a template that cannot hold extra addresses is refused only if some are configured', async (t) => {
   const text = readFileSync(join(templates, 'group.pcs'), 'utf8')
     .replace(/^\{\{#each addresses\}\}.*?^\{\{\/each\}\}\n(?! {2}meta)/gms, '')
     .replace('{{#each pings}}', '# ours {{#each pings}}');
@@ -96,7 +96,7 @@ test('a template without a place for them is refused only if there are any', asy
   );
 });
 
-test('adding an address to a registered group changes nothing else, and a second time nothing', async (t) => {
+test('adding an address to a registered group changes nothing else, and is idempotent', async (t) => {
   const model = buildModel(usual, { further: extraVipResources(addresses) });
   t.same(
     reconcile(model, await registered(buildModel(usual))).changes,
@@ -111,7 +111,7 @@ test('adding an address to a registered group changes nothing else, and a second
   t.same(reconcile(model, loose).changes, [`add colocation: ${ids[0]} where xcat-vip is`]);
 });
 
-test('a removal takes them out of the cluster, also one that was added to the group by hand', async (t) => {
+test('a removal unregisters the extra addresses, including one added to the group by hand', async (t) => {
   const member = '<primitive id="vip2" class="ocf" provider="xcat" type="xcat-vip"/>';
   const live = await registered(buildModel(usual, { further: extraVipResources(addresses), notOn: ['mn3'] }), (xml) =>
     xml.replace('</group>', `${member}</group>`),

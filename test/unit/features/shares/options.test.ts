@@ -35,7 +35,7 @@ test('paths that would break a host or overlap with shared data are refused by n
   t.strictSame(extrasProblems({ ...usual, shares }), []);
 });
 
-test("a database server is the site's own only where xCAT does not use it", async (t) => {
+test('a database server may be given to --share and --unit only if xCAT does not use it', async (t) => {
   const given = { ...usual, shares: ['/var/lib/mysql'], units: ['mariadb'] };
   t.strictSame(extrasProblems(given), []);
   t.match(extrasProblems({ ...given, database: 'mariadb' }), [/shared already/, /managed by xcatha already/]);
@@ -53,6 +53,6 @@ test('a path must be a plain local directory or file', async (t) => {
 });
 
 test('an interrupted run continues only with the same paths and units', async (t) => {
-  const essence = (more: object) => optionsKey(readOptions({ ...usual, ...more }));
-  t.equal(essence({ shares: ['/srv/a'], units: ['a'] }), `${essence({})} --share /srv/a --unit a`);
+  const keyOf = (more: object) => optionsKey(readOptions({ ...usual, ...more }));
+  t.equal(keyOf({ shares: ['/srv/a'], units: ['a'] }), `${keyOf({})} --share /srv/a --unit a`);
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { discardUnfinished, removeFile, replaceFile, writeDurably } from '../../../../lib/host/files/atomic-file';
 
-test('the content changes, mode and owner stay', async (t) => {
+test('replaceFile changes the content and keeps the mode and owner', async (t) => {
   const directory = t.testdir({ file: 'old' });
   const file = join(directory, 'file');
   for (const mode of [0o600, 0o644, 0o664, 0o755]) {
@@ -13,7 +13,7 @@ test('the content changes, mode and owner stay', async (t) => {
     const after = statSync(file);
     t.equal(readFileSync(file, 'utf8'), `new ${mode}`);
     t.strictSame([after.mode, after.uid, after.gid], [before.mode, before.uid, before.gid]);
-    t.not(after.ino, before.ino, 'a reader that has the old one open keeps the whole of it');
+    t.not(after.ino, before.ino, 'the inode is new, so open readers still see the old content');
   }
   t.strictSame(readdirSync(directory), ['file']);
 });
@@ -36,17 +36,17 @@ test('a new file gets the mode that was asked for, whatever the umask', async (t
   t.equal(statSync(join(directory, 'private')).mode & 0o777, 0o600);
 });
 
-test('what a killed run left beside the file is taken away', async (t) => {
+test('the temporary file of a killed run is removed', async (t) => {
   const directory = t.testdir({ file: 'old', '.file.xcatha-new': 'half a te' });
   await replaceFile(join(directory, 'file'), 'new');
   t.equal(readFileSync(join(directory, 'file'), 'utf8'), 'new');
   t.strictSame(readdirSync(directory), ['file']);
   writeFileSync(join(directory, '.file.xcatha-new'), 'half a te');
   for (const _turn of [1, 2]) discardUnfinished(join(directory, 'file'));
-  t.strictSame(readdirSync(directory), ['file'], 'also where nothing is to be replaced');
+  t.strictSame(readdirSync(directory), ['file'], 'also without replacing the file');
 });
 
-test('a file goes with what a killed run left beside it', async (t) => {
+test('removeFile also removes the temporary file of a killed run', async (t) => {
   const directory = t.testdir({ file: 'old', '.file.xcatha-new': 'half a te', '.other.xcatha-new': '' });
   for (const _turn of [1, 2]) removeFile(join(directory, 'file'));
   t.strictSame(readdirSync(directory), ['.other.xcatha-new']);
@@ -60,7 +60,7 @@ test('a symbolic link is followed, and stays a link', async (t) => {
   t.strictSame(readdirSync(join(directory, 'real')), ['file']);
 });
 
-test('a link to nothing stays a link, and the file comes to be where it leads', async (t) => {
+test('a dangling link stays a link, and its target is created', async (t) => {
   const directory = t.testdir({ real: {} });
   symlinkSync('other', join(directory, 'link'));
   symlinkSync('real/file', join(directory, 'other'));
@@ -71,14 +71,14 @@ test('a link to nothing stays a link, and the file comes to be where it leads', 
   await t.rejects(replaceFile(join(directory, 'itself'), 'new'), { code: 'ELOOP' });
 });
 
-test('a file that cannot be replaced stays, and nothing is left beside it', async (t) => {
+test('a failed replacement keeps the original and leaves no temporary file', async (t) => {
   const directory = t.testdir({ file: {} });
   await t.rejects(replaceFile(join(directory, 'file'), 'new'), { code: 'EISDIR' });
   t.strictSame(readdirSync(directory), ['file']);
   await t.rejects(replaceFile(join(directory, 'absent', 'file'), 'new'), { code: 'ENOENT' });
 });
 
-test('writeDurably makes a new file and refuses one that is there', async (t) => {
+test('writeDurably creates a new file and refuses to overwrite an existing one', async (t) => {
   const file = join(t.testdir({}), 'file');
   const long = '節'.repeat(1_000_000);
   writeDurably(file, long, 0o640);

@@ -4,7 +4,7 @@ import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
 import { makeOverridesPermanent, overrideFiles, restoreOwnFiles } from '../../../../lib/host/files/file-override';
 
-/** A directory with a file of the host's own, and what tells whether it is that very file. */
+/** Creates a host's original file. `own` returns its content, and whether its inode and mtime are unchanged. */
 function host(t: Test): { path: string; records: string; own: () => string } {
   const directory = t.testdir({ ssh: { id_rsa: 'own key\n' }, records: {} });
   const path = join(directory, 'ssh/id_rsa');
@@ -16,22 +16,22 @@ function host(t: Test): { path: string; records: string; own: () => string } {
   return { path, records: join(directory, 'records'), own };
 }
 
-/** Where a host's own file waits: not as id_rsa*, which `xcatconfig -k` removes. */
+/** Where the original file is kept. The name must not match id_rsa*, which `xcatconfig -k` removes. */
 const aside = (path: string) => join(dirname(path), '.id_rsa.xcatha-local');
 
 const isOwn = 'own key\ntrue';
 
-test('another file stands in, and the own one comes back, the very same', async (t) => {
+test('an override replaces the file, and a restore brings back the original inode', async (t) => {
   const { path, records, own } = host(t);
   t.strictSame(await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
   t.strictSame([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], ['role key\n', 0o600]);
   t.strictSame(await restoreOwnFiles('key', records), []);
   t.equal(own(), isOwn);
-  t.strictSame(await restoreOwnFiles('key', records), [], 'once more does nothing');
+  t.strictSame(await restoreOwnFiles('key', records), [], 'a second restore does nothing');
   t.equal(own(), isOwn);
 });
 
-test('put twice, with another text the second time, it is given back all the same', async (t) => {
+test('the original is restored after two successive overrides', async (t) => {
   const { path, records, own } = host(t);
   for (const text of ['role key\n', 'newer key\n']) await overrideFiles('key', [{ path, text, mode: 0o600 }], records);
   t.equal(readFileSync(path, 'utf8'), 'newer key\n');
@@ -39,7 +39,7 @@ test('put twice, with another text the second time, it is given back all the sam
   t.equal(own(), isOwn);
 });
 
-test('where there was none there is none again, nor its directory', async (t) => {
+test('a restore removes a file and directory that did not exist before', async (t) => {
   const { path, records } = host(t);
   const fresh = join(path, '../../new/id_ed25519');
   await overrideFiles('key', [{ path: fresh, text: 'role key\n', mode: 0o600 }], records);
@@ -48,7 +48,7 @@ test('where there was none there is none again, nor its directory', async (t) =>
   t.notOk(existsSync(join(fresh, '..')));
 });
 
-test('one that somebody has changed stays, and the own one waits beside it', async (t) => {
+test('a restore keeps an override that was edited, and saves the original beside it', async (t) => {
   const { path, records } = host(t);
   await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
   writeFileSync(path, 'by hand\n');
@@ -56,11 +56,11 @@ test('one that somebody has changed stays, and the own one waits beside it', asy
   t.strictSame(await restoreOwnFiles('key', records), [kept]);
   t.strictSame([readFileSync(path, 'utf8'), readFileSync(kept, 'utf8')], ['by hand\n', 'own key\n']);
   t.strictSame(await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
-  t.equal(readFileSync(path, 'utf8'), 'role key\n', 'and does not keep the next one out');
+  t.equal(readFileSync(path, 'utf8'), 'role key\n', 'the next override still works');
 });
 
-test('killed after each step, the own file is there afterwards', async (t) => {
-  // What is on the disk when it is killed: the record, then the second name, then the other file in place.
+test('the original is restored after an override was killed at any step', async (t) => {
+  // An override writes the record, then hard-links the original, then installs the new file.
   const record = (path: string) => JSON.stringify([{ path, digests: [], wasAbsent: false, directoryWasAbsent: false }]);
   const { path, records, own } = host(t);
   outputFileSync(join(records, 'key.json'), record(path));
@@ -71,11 +71,11 @@ test('killed after each step, the own file is there afterwards', async (t) => {
   const { linkSync } = await import('node:fs');
   linkSync(path, aside(path));
   t.strictSame(await restoreOwnFiles('key', records), []);
-  t.equal(own(), isOwn, 'after the second name');
+  t.equal(own(), isOwn, 'after the hard link');
   t.notOk(existsSync(aside(path)));
 });
 
-test('what stands in may stay for good: the own one waits under a name that says so', async (t) => {
+test('making an override permanent keeps the original as NAME.xcatha-before', async (t) => {
   const { path, records } = host(t);
   const before = `${path}.xcatha-before`;
   for (const expected of [before, `${before}-2`]) {
@@ -84,12 +84,12 @@ test('what stands in may stay for good: the own one waits under a name that says
     t.equal(readFileSync(path, 'utf8'), `${expected}\n`);
   }
   t.equal(readFileSync(before, 'utf8'), 'own key\n');
-  t.strictSame(makeOverridesPermanent('key', records), [], 'once more does nothing');
-  t.strictSame(await restoreOwnFiles('key', records), [], 'and nothing goes back');
+  t.strictSame(makeOverridesPermanent('key', records), [], 'a second call does nothing');
+  t.strictSame(await restoreOwnFiles('key', records), [], 'a restore no longer changes the file');
   t.equal(readFileSync(path, 'utf8'), `${before}-2\n`);
 });
 
-test('a damaged record does not count as none: it says where the own files are', async (t) => {
+test('a damaged record fails the restore, and the error says where the originals are', async (t) => {
   const { path, records } = host(t);
   await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
   for (const damaged of ['', '[{"path":', '{}', '[{"path":"/x"}]']) {

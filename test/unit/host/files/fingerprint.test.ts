@@ -19,7 +19,7 @@ function tree(t: Test) {
   return { at, notices, edit: (path: string) => () => writeFileSync(at(path), String(edits++)) };
 }
 
-test('content and mode count, and the time does not', async (t) => {
+test('a fingerprint depends on content and mode, but not on mtime', async (t) => {
   const { at, notices, edit } = tree(t);
   t.ok(notices('etc/a.conf', edit('etc/a.conf')));
   t.ok(notices('etc/a.conf', () => chmodSync(at('etc/a.conf'), 0o700)));
@@ -39,13 +39,13 @@ test('wildcards match as in the shell', async (t) => {
   t.notOk(notices('etc/[!b].*', edit('etc/b.txt')));
 });
 
-test('what is not there has no fingerprint', async (t) => {
+test('a missing path has no fingerprint', async (t) => {
   const { at } = tree(t);
   for (const path of ['none', 'none/*', 'etc/*.none', 'etc/a.conf/below', 'etc/[z-a]', 'etc/['])
     t.equal(fingerprint(at(path)), undefined, path);
 });
 
-test('links are followed, but not in circles or into what is skipped', async (t) => {
+test('links are followed, except in loops or into skipped directories', async (t) => {
   const { at, notices, edit } = tree(t);
   symlinkSync('../b.txt', at('etc/sub/link'));
   symlinkSync('.', at('etc/sub/itself'));
@@ -57,7 +57,7 @@ test('links are followed, but not in circles or into what is skipped', async (t)
   t.notOk(notices('etc/sub/data/*', edit('shared/new')));
 });
 
-test('a huge file is not read, and counts by its size', async (t) => {
+test('a huge file is fingerprinted by its size, without being read', async (t) => {
   const { at, notices } = tree(t);
   truncateSync(at('etc/a.conf'), 2 ** 33);
   t.ok(notices('etc/a.conf', () => truncateSync(at('etc/a.conf'), 2 ** 33 + 1)));

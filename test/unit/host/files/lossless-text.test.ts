@@ -15,21 +15,21 @@ const mixed = Buffer.concat([
   Buffer.from('80edb280e08080e282', 'hex'),
 ]);
 
-test('UTF-8 is read as usual, also beside other bytes, and every byte comes back', async (t) => {
+test('UTF-8 mixed with invalid bytes is decoded, and encodes back to the same bytes', async (t) => {
   t.match(decodeLossless(mixed), '# é \u{1f480}');
   t.same(encodeLossless(decodeLossless(mixed)), mixed);
   const pairs = Buffer.from(Array.from({ length: 65_536 }, (_none, index) => [index >> 8, index & 255]).flat());
   t.ok(encodeLossless(decodeLossless(pairs)).equals(pairs));
 });
 
-test('a local file keeps its bytes on the way through JSON', async (t) => {
+test("a local file's bytes survive a JSON round trip", async (t) => {
   const path = join(t.testdir({}), 'named.conf');
   writeFileSync(path, mixed);
   await replaceFile(path, JSON.parse(Buffer.from(JSON.stringify(readLocalFile(path))).toString()));
   t.same(readFileSync(path), mixed);
 });
 
-test('so does a file on the shared directory', async (t) => {
+test("a shared file's bytes survive a read and a write", async (t) => {
   const directory = t.testdir({});
   const path = join(directory, 'named.conf');
   writeFileSync(path, mixed);

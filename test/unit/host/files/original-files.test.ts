@@ -20,10 +20,10 @@ function host(t: Test) {
   return { named, link, absent, kept: join(root, 'var/kept'), paths: [named, link, absent] };
 }
 
-test('what others write over, put in the place of a link or add gives way to what was there', async (t) => {
+test('a restore undoes overwritten files, replaced links and added files', async (t) => {
   const { named, link, absent, kept, paths } = host(t);
   await saveOriginalFiles(paths, kept);
-  t.equal(statSync(kept).mode & 0o777, 0o700, 'for root alone: some name a key');
+  t.equal(statSync(kept).mode & 0o777, 0o700, 'the copies are private, since some contain keys');
   t.strictSame(changedSinceSaved(kept), []);
   writeFileSync(named, 'of xCAT\n');
   chmodSync(named, 0o666);
@@ -40,10 +40,10 @@ test('what others write over, put in the place of a link or add gives way to wha
   discardOriginalFiles(kept);
   t.strictSame([hasOriginalFiles(kept), existsSync(kept)], [false, false]);
   await restoreOriginalFiles(kept);
-  t.equal(readFileSync(named, 'utf8'), 'own\n', 'with nothing kept nothing is done');
+  t.equal(readFileSync(named, 'utf8'), 'own\n', 'without saved files, a restore does nothing');
 });
 
-test('only the mode has changed', async (t) => {
+test('a file whose mode alone has changed is restored', async (t) => {
   const { named, kept, paths } = host(t);
   await saveOriginalFiles(paths, kept);
   chmodSync(named, 0o644);
@@ -51,7 +51,7 @@ test('only the mode has changed', async (t) => {
   t.equal(statSync(named).mode & 0o777, 0o640);
 });
 
-test('kept once, later texts are not kept', async (t) => {
+test('a second save does not overwrite the saved originals', async (t) => {
   const { named, kept, paths } = host(t);
   await saveOriginalFiles(paths, kept);
   writeFileSync(named, 'of xCAT\n');
@@ -60,7 +60,7 @@ test('kept once, later texts are not kept', async (t) => {
   t.equal(readFileSync(named, 'utf8'), 'own\n');
 });
 
-test('killed while it keeps, it counts as not kept, and the next run keeps anew', async (t) => {
+test('an interrupted save is ignored, and the next run saves again', async (t) => {
   const { named, kept, paths } = host(t);
   const half = join(kept, named);
   outputFileSync(half, 'ow');
@@ -69,7 +69,7 @@ test('killed while it keeps, it counts as not kept, and the next run keeps anew'
   t.strictSame(changedSinceSaved(kept), []);
 });
 
-test('killed while it puts back, the next run ends it; where the directory is gone nothing comes back', async (t) => {
+test('an interrupted restore is completed by the next run, and a deleted directory is not recreated', async (t) => {
   const { named, kept, paths } = host(t);
   await saveOriginalFiles(paths, kept);
   writeFileSync(named, 'of xCAT\n');
@@ -81,7 +81,7 @@ test('killed while it puts back, the next run ends it; where the directory is go
   t.notOk(existsSync(join(named, '..')));
 });
 
-test('a damaged index does not count as none: nothing is restored, and it says so', async (t) => {
+test('a damaged index fails the restore with advice, and the copies are kept', async (t) => {
   const { named, kept, paths } = host(t);
   await saveOriginalFiles(paths, kept);
   writeFileSync(named, 'of xCAT\n');

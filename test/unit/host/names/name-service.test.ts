@@ -22,14 +22,14 @@ function effective(text: string): string[] {
   return text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
 }
 
-test('the hosts entry stands first, with the short name too', async (t) => {
+test('the hosts entry is added first and includes the short name', async (t) => {
   const before = '127.0.0.1 localhost\n127.0.1.1 xcatmn\n';
   const edited = hostsEntry(ip, 'xcatmn.cluster').edited(before);
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn.cluster xcatmn', '127.0.0.1 localhost', '127.0.1.1 xcatmn']);
   t.equal(withoutBlock(edited, owner), before);
 });
 
-test('an entry that is there and comes first is left alone', async (t) => {
+test('an existing entry that already takes precedence is left alone', async (t) => {
   const edit = hostsEntry(ip, 'xcatmn');
   for (const text of [
     '10.0.0.100 xcatmn\n',
@@ -55,7 +55,7 @@ test('a line left from another address is replaced', async (t) => {
   t.equal(withoutBlock(edited, owner), before);
 });
 
-test('two addresses of a node stand in one block, and either is there without the other', async (t) => {
+test('two addresses share one block, and each can be removed independently', async (t) => {
   const ip6 = 'fd00::100';
   const before = '127.0.0.1 localhost\n';
   const directory = t.testdir({ hosts: before });
@@ -88,7 +88,7 @@ test('the address becomes the first nameserver', async (t) => {
   t.equal(edit.present(edit.edited(before)), true);
 });
 
-test('a resolv.conf that begins with the address is left alone; behind another server it does not count', async (t) => {
+test('resolv.conf is left alone only if the address is its first nameserver', async (t) => {
   const edit = firstNameserver(ip);
   const good = 'search cluster\nnameserver\t10.0.0.100\nnameserver 10.0.0.53\n';
   t.equal(edit.edited(good), good);
@@ -96,7 +96,7 @@ test('a resolv.conf that begins with the address is left alone; behind another s
   t.equal(edit.present(second), false);
   t.equal(edit.present(edit.edited(second)), true);
   const pushed = `nameserver 10.0.0.53\n${edit.edited('')}`;
-  t.equal(edit.present(pushed), false, 'somebody has put another one before it');
+  t.equal(edit.present(pushed), false, 'another server has been added in front');
   t.equal(firstNameserver('fd00::1').present('nameserver fd00:0:0::1\n'), true);
 });
 
@@ -145,7 +145,7 @@ test('an edit is made once, keeps the mode, and is recognised', async (t) => {
   t.equal(statSync(file).ino, ino, 'a file that needs no change is not written');
 });
 
-test('a file that was not there is made readable for everybody', async (t) => {
+test('a newly created file is world-readable', async (t) => {
   const before = process.umask(0o026);
   t.teardown(() => process.umask(before));
   const file = join(t.testdir({}), 'resolv.conf');
@@ -155,7 +155,7 @@ test('a file that was not there is made readable for everybody', async (t) => {
   t.equal(withoutBlock(readFileSync(file, 'utf8'), owner), undefined);
 });
 
-test('a hosts file in the manner of DOS, or without a newline at its end, comes back byte for byte', async (t) => {
+test('a hosts file with CRLF or without a final newline is restored byte for byte', async (t) => {
   const edit = hostsEntry(ip, 'xcatmn');
   for (const before of ['127.0.0.1 localhost\r\n10.0.0.1 mn1\r\n', '127.0.0.1 localhost', '\r\n', '']) {
     const edited = edit.edited(before);
@@ -166,7 +166,7 @@ test('a hosts file in the manner of DOS, or without a newline at its end, comes 
   t.equal(edit.edited(there), there);
 });
 
-test('an entry of the address in the middle, with other names, stays where it is; ours comes first', async (t) => {
+test('an existing entry with other names for the address is kept, and the new entry comes first', async (t) => {
   const before = '127.0.0.1 localhost\n10.0.0.100 oldname alias\n10.0.0.11 cn1\n';
   const edited = hostsEntry(ip, 'xcatmn').edited(before);
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn', ...effective(before)]);
@@ -178,7 +178,7 @@ test('a name with many dots has its first part as its short name', async (t) => 
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn.a.b.c.d.cluster.example xcatmn']);
 });
 
-test('an IPv6 address is known in any spelling', async (t) => {
+test('an IPv6 address is recognised in any notation', async (t) => {
   const edit = hostsEntry('fd00::100', 'xcatmn');
   const there = '::1 localhost\nfd00:0:0::100 xcatmn\n';
   t.equal(edit.edited(there), there);
@@ -186,7 +186,7 @@ test('an IPv6 address is known in any spelling', async (t) => {
   t.strictSame(namesOfAddress(there, 'fd00::100'), ['xcatmn']);
 });
 
-test('the names of an address', async (t) => {
+test('namesOfAddress collects the names from all lines and ignores comments', async (t) => {
   const text = '10.0.0.10 other\n10.0.0.100 xcatmn.cluster xcatmn # no name\n#10.0.0.100 old\n 10.0.0.100\tthird\n';
   t.strictSame(namesOfAddress(text, ip), ['xcatmn.cluster', 'xcatmn', 'third']);
   t.strictSame(namesOfAddress(text, '10.0.0.1'), []);

@@ -21,7 +21,7 @@ const originals = {
 };
 
 for (const [what, text] of Object.entries(originals)) {
-  test(`a block goes in and comes out again byte for byte: ${what}`, async (t) => {
+  test(`adding and removing a block restores the text byte for byte: ${what}`, async (t) => {
     const edited = withBlockFirst(text, 'us', ['10.0.0.100 xcatmn']);
     t.not(edited, text);
     t.strictSame(linesInBlock(edited, 'us'), ['10.0.0.100 xcatmn']);
@@ -29,15 +29,15 @@ for (const [what, text] of Object.entries(originals)) {
     t.equal(withoutBlock(edited, 'us'), text);
   });
 
-  test(`a line is replaced and comes back byte for byte: ${what}`, async (t) => {
+  test(`a replaced line is restored byte for byte: ${what}`, async (t) => {
     const edited = withLineReplaced(text, 'us', /^(10\.|hosts:)/, 'hosts: files dns');
     t.strictSame(linesInBlock(edited, 'us'), ['hosts: files dns']);
-    t.equal(edited.split('\n').includes('10.0.0.1 mn1'), false, 'the line is gone while the block stands');
+    t.equal(edited.split('\n').includes('10.0.0.1 mn1'), false, 'the line is absent while the block is present');
     t.equal(withoutBlock(edited, 'us'), text);
   });
 }
 
-test('a block that is made twice is there once, and gives back the original', async (t) => {
+test('adding a block is idempotent, and removing it restores the original', async (t) => {
   for (const text of Object.values(originals)) {
     const once = withBlockFirst(text, 'us', ['a']);
     t.equal(withBlockFirst(once, 'us', ['a']), once);
@@ -48,7 +48,7 @@ test('a block that is made twice is there once, and gives back the original', as
   }
 });
 
-test('what others write around the block stays', async (t) => {
+test('lines added around the block survive its removal', async (t) => {
   const edited = withBlockFirst('10.0.0.1 mn1\n', 'us', ['a']);
   t.equal(
     withoutBlock(`# new first line\n${edited}10.0.0.9 node9\n`, 'us'),
@@ -58,7 +58,7 @@ test('what others write around the block stays', async (t) => {
   t.equal(
     withoutBlock(`${made}10.0.0.9 node9\n`, 'us'),
     '10.0.0.9 node9\n',
-    'a file of ours that others use now stays',
+    'a file that xcatha created is kept once it has other lines',
   );
 });
 
@@ -69,21 +69,21 @@ test('blocks of two owners do not touch each other', async (t) => {
   t.equal(withoutBlock(withoutBlock(both, 'one') ?? '', 'two'), text);
 });
 
-test('without a whole block nothing is taken out', async (t) => {
+test('nothing is removed without a complete block', async (t) => {
   for (const text of ['', 'a\n', '# BEGIN xcatha us: something else\na\n# END xcatha us\n']) {
     t.equal(withoutBlock(text, 'us'), text);
   }
   const torn = withBlockFirst('a\n', 'us', ['b']).replace('# END xcatha us\n', '');
-  t.equal(withoutBlock(torn, 'us'), torn, 'a block whose end somebody took away could be anything');
+  t.equal(withoutBlock(torn, 'us'), torn, 'a block without its END marker is left alone');
   t.strictSame(linesInBlock(torn, 'us'), []);
 });
 
-test('what is in no block, or in that of another owner, is not in ours', async (t) => {
+test("linesInBlock ignores lines outside the owner's block", async (t) => {
   t.strictSame(linesInBlock('a\n', 'us'), []);
   t.strictSame(linesInBlock(withBlockFirst('', 'them', ['a']), 'us'), []);
 });
 
-test('an edit takes away what a killed one has left beside the file, also with nothing to change', async (t) => {
+test('an edit removes the temporary file of a killed edit, even if nothing changes', async (t) => {
   const directory = t.testdir({ hosts: 'a\n' });
   for (const text of ['a\n', 'b\n']) {
     writeFileSync(join(directory, '.hosts.xcatha-new'), 'half');
@@ -92,7 +92,7 @@ test('an edit takes away what a killed one has left beside the file, also with n
   }
 });
 
-test('a block is removed after an editor has saved the file in its own way', async (t) => {
+test('a block is removed after an editor has changed line endings or indentation, or added a BOM', async (t) => {
   const text = 'passwd: files\nhosts: dns\nnetworks: files\n';
   for (const edited of [withBlockFirst(text, 'us', ['a']), withLineReplaced(text, 'us', /^hosts/, 'a')]) {
     for (const lineEnd of ['\r\n', '\r']) {
@@ -108,12 +108,12 @@ test('a block is removed after an editor has saved the file in its own way', asy
   t.equal(withoutBlock(withBlockFirst(undefined, 'us', ['a']).replaceAll('\n', '\r\n'), 'us'), undefined);
 });
 
-test('a block with CRLF that an earlier release left behind goes with the present one', async (t) => {
+test('a CRLF block left by an earlier release is removed together with the current one', async (t) => {
   const left = withBlockFirst('b\n', 'us', ['a']).replaceAll('\n', '\r\n');
   t.equal(withoutBlock(withBlockFirst('', 'us', ['a']) + left, 'us'), 'b\r\n');
 });
 
-test('a block without an end does not take the lines up to the end of the next one', async (t) => {
+test('a block without an END marker does not extend into the next block', async (t) => {
   const torn = withBlockFirst('b\n', 'us', ['a']).replace('# END xcatha us\n', '');
   t.equal(withoutBlock(torn + withBlockFirst('c\n', 'us', ['a']), 'us'), `${torn}c\n`);
 });

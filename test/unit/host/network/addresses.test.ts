@@ -7,7 +7,7 @@ import { interfaceProblem, linkState, splitAlias } from '../../../../lib/host/ne
 import { failureFrom } from '../../support';
 import { judges } from '../judges';
 
-test('interface names and aliases', async (t) => {
+test('interface names and aliases are validated', async (t) => {
   judges(
     t,
     interfaceProblem,
@@ -28,7 +28,7 @@ test('interface names and aliases', async (t) => {
   t.strictSame(splitAlias('eth0'), { nic: 'eth0', label: undefined });
 });
 
-test('host names', async (t) => {
+test('host names are validated', async (t) => {
   judges(
     t,
     hostNameProblem,
@@ -37,7 +37,7 @@ test('host names', async (t) => {
   );
 });
 
-test('paths', async (t) => {
+test('absolute paths and path lists are validated', async (t) => {
   judges(
     t,
     absolutePathProblem,
@@ -61,7 +61,7 @@ const held: readonly HeldAddress[] = [
   { nic: 'other0', ip: '2001:db8::1', prefix: 128, label: undefined },
 ];
 
-test('the place of an address comes from the network that holds it', async (t) => {
+test('an address gets its interface and prefix from the network that contains it', async (t) => {
   t.strictSame(addressPlacement('10.0.0.100', undefined, undefined, held), {
     nic: 'other0',
     ip: '10.0.0.100',
@@ -76,7 +76,7 @@ test('the place of an address comes from the network that holds it', async (t) =
   });
 });
 
-test('the place of an IPv6 address is found in the same way; it has no label', async (t) => {
+test('an IPv6 address gets its interface and prefix from its network, and has no label', async (t) => {
   const place = { nic: 'other0', ip: 'fd00::100', prefix: 64, label: undefined };
   t.strictSame(addressPlacement('fd00::100', undefined, undefined, held), place);
   t.strictSame(addressPlacement('fd00:1::100', 'lo:0', '64', held), { ...place, nic: 'lo', ip: 'fd00:1::100' });
@@ -86,7 +86,7 @@ test('the place of an IPv6 address is found in the same way; it has no label', a
   t.strictSame([refused.id, refused.code], ['no-host-address', 2]);
 });
 
-test('what was asked for wins over what is found', async (t) => {
+test('an explicit interface, label and netmask override the detected ones', async (t) => {
   t.strictSame(addressPlacement('10.1.9.9', 'lo:ha', '255.255.255.0', held), {
     nic: 'lo',
     ip: '10.1.9.9',
@@ -96,12 +96,12 @@ test('what was asked for wins over what is found', async (t) => {
   t.equal(addressPlacement('172.16.0.1', 'lo', '32', held).prefix, 32);
 });
 
-test('the address itself, already there, is no network for itself', async (t) => {
+test('an address that is already configured does not count as its own network', async (t) => {
   const itself = { nic: 'lo', ip: '10.9.9.9', prefix: 32, label: undefined };
   t.equal((await failureFrom(() => addressPlacement('10.9.9.9', 'lo', undefined, [itself]))).id, 'no-network');
 });
 
-test('the first and the last address of a network are no place for a host', async (t) => {
+test("a network's broadcast address is refused", async (t) => {
   const refused = await failureFrom(() => addressPlacement('10.0.0.255', undefined, undefined, held));
   t.strictSame([refused.id, refused.code], ['no-host-address', 2]);
 });
@@ -111,7 +111,7 @@ test('a label that the kernel would refuse is left out', async (t) => {
   t.equal(addressPlacement('10.0.0.100', undefined, undefined, [long]).label, undefined);
 });
 
-test('no such interface is 5, no network for the address is 2; both say what to do', async (t) => {
+test('a missing interface returns 5 and a missing network returns 2, each with an explanation', async (t) => {
   const absent = await failureFrom(() => addressPlacement('10.0.0.100', 'nonesuch0', undefined, held));
   t.strictSame([absent.id, absent.code], ['nic-absent', 5]);
   t.match(absent.message, 'nonesuch0');
@@ -120,7 +120,7 @@ test('no such interface is 5, no network for the address is 2; both say what to 
   t.match(nowhere.message, /172\.16\.0\.1.*set the interface and the netmask/);
 });
 
-test('what this machine has: its loopback', async (t) => {
+test('the link state and address of the real loopback interface are detected', async (t) => {
   t.equal(linkState('lo'), 'up');
   t.equal(linkState('nonesuch0'), 'absent');
   t.equal(isHeldAndUp('127.0.0.1', 'lo', 8), true);

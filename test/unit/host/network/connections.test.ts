@@ -19,7 +19,7 @@ test("connections with other hosts are read from the kernel's tables", async (t)
   ]);
 });
 
-test('only whole lines for an address of this node are tickled', async (t) => {
+test('only complete connection records for an address of this node get a tickle ACK', async (t) => {
   const own = '127.0.0.1:80 10.88.0.11:50000';
   const torn = ['127.0.0.1:80 10.88.0', '127.0.0.1:80 10.88.0.1127.0.0.1:80', '0.1:80 10.88.0.11:50000', '\0\0'];
   t.strictSame(atOwnAddresses([own, '192.0.2.1:80 10.88.0.11:50000', ...torn]), [own]);

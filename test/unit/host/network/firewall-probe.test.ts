@@ -17,11 +17,11 @@ function blocked(sets: Record<string, number[]>) {
 test('a port is blocked if its probe for the virtual address has not arrived', async (t) => {
   t.same(blocked({ own_tcp: [53], own_udp: [53], virtual_tcp: [53], virtual_udp: [53] }), []);
   t.same(blocked({ own_tcp: [53], own_udp: [53], virtual_tcp: [53] }), [dns]);
-  t.same(blocked({ virtual_tcp: [53], virtual_udp: [53] }), [], 'the own address may be closed');
+  t.same(blocked({ virtual_tcp: [53], virtual_udp: [53] }), [], "the host's own address may be blocked");
   t.same(blocked({}), [dns, zones]);
 });
 
-test('the own address counts where the firewall drops everything for a foreign one', async (t) => {
+test("the probe of the host's own address is used if the firewall drops everything for the virtual address", async (t) => {
   t.same(blocked({ own_tcp: [53], own_udp: [53] }), []);
   t.same(blocked({ own_udp: [53] }), [zones]);
 });

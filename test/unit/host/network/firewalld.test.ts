@@ -36,7 +36,7 @@ function verdict(t: Test, zones: string, ports: Parameters<typeof askFirewalld>[
   return askFirewalld({ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }, ports, Deadline.in(60_000));
 }
 
-test('what the zones let in from the network', async (t) => {
+test('blocked ports are determined from the firewalld zone that applies to the network', async (t) => {
   const closed = zone('public (default, active)', 'target: default', 'services: ssh');
   const cases: readonly [zones: string, blocked: number[], zone?: string][] = [
     [closed, [53, 3001]],
@@ -63,7 +63,7 @@ test('what the zones let in from the network', async (t) => {
 
 const add = 'firewall-cmd --permanent --zone=public --add-';
 
-test('the shipped service has every usual port, and another port is added by itself', async (t) => {
+test('the shipped firewalld service covers the default ports, and other ports are added separately', async (t) => {
   const ports = serviceNames.flatMap((name) => servicePorts(name, unknownSite));
   const { commands } = await verdict(t, zone('public'), [...ports, { protocol: 'tcp', port: 5432 }]);
   t.strictSame(commands, [`${add}service=xcatha`, `${add}port=5432/tcp`, 'firewall-cmd --reload']);

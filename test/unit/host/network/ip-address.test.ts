@@ -12,7 +12,7 @@ import {
 } from '../../../../lib/host/network/ip-address';
 import { judges } from '../judges';
 
-test('addresses that a host can have', async (t) => {
+test('valid host addresses are accepted, and malformed ones refused', async (t) => {
   const good4 = ['10.0.0.100', '192.168.1.1', '223.255.255.254'];
   const good6 = ['fd00::1', 'fd00:0:0::1', 'FD00::A', '2001:db8:1:2:3:4:5:6', 'fd00::', 'fd00::10.0.0.1'];
   judges(t, ipProblem, [...good4, ...good6], ['', '10.0.0', '10.0.0.256', '10.0.0.01', '10.0.0.1/24', 'xcatmn']);
@@ -21,7 +21,7 @@ test('addresses that a host can have', async (t) => {
   judges(t, ipProblem, [], ['fd00::10.0.0', 'fd00::10.0.0.256', 'g::1', '1::2:3:4:5:6:7.8.9.10:1']);
 });
 
-test('an address that no host can have is refused in one clear line, which says what it is', async (t) => {
+test('a special-purpose address is refused in one line that names its kind', async (t) => {
   const cases: readonly (readonly [string, string])[] = [
     ['0.0.0.0', 'unspecified'],
     ['127.0.0.1', 'loopback'],
@@ -44,7 +44,7 @@ test('an address that no host can have is refused in one clear line, which says 
   }
 });
 
-test('one IPv6 address has one spelling, that of the kernel', async (t) => {
+test("IPv6 addresses are normalised to the kernel's notation", async (t) => {
   const cases: readonly (readonly [string, string])[] = [
     ['fd00:0:0::1', 'fd00::1'],
     ['FD00:0000:0000:0000:0000:0000:0000:0001', 'fd00::1'],
@@ -70,7 +70,7 @@ test('one IPv6 address has one spelling, that of the kernel', async (t) => {
   t.strictSame(['10.0.0.1', 'fd00::1', 'xcatmn', ''].map(familyOf), [4, 6, undefined, undefined]);
 });
 
-test('prefix lengths and masks', async (t) => {
+test('prefix lengths and netmasks are validated and converted', async (t) => {
   const masks = ['255.255.255.0', '255.255.255.255', '128.0.0.0'];
   const bad = ['', '0', '-1', '24.0', '255.0.255.0', '0.0.0.0', '255.255.255', 'ffffff00', '/24', '129', '1000', '6 4'];
   judges(t, (text) => netmaskProblem(text), ['1', '24', '32', '64', '128', ...masks], bad);
@@ -79,7 +79,7 @@ test('prefix lengths and masks', async (t) => {
   t.strictSame(['24', '255.255.255.0', '255.255.254.0', '128.0.0.0', '64'].map(prefixLength), [24, 24, 23, 1, 64]);
 });
 
-test('networks', async (t) => {
+test('sameNetwork compares IPv4 and IPv6 addresses by prefix', async (t) => {
   t.equal(sameNetwork('10.0.0.1', '10.0.0.254', 24), true);
   t.equal(sameNetwork('10.0.0.1', '10.0.1.1', 24), false);
   t.equal(sameNetwork('10.0.0.1', '10.0.1.1', 23), true);
@@ -88,11 +88,11 @@ test('networks', async (t) => {
   t.equal(sameNetwork('fd00::1', 'fd00::ffff:1', 64), true);
   t.equal(sameNetwork('fd00:0:0:1::1', 'fd00:0:0:2::1', 64), false);
   t.equal(sameNetwork('fd00:0:0:1::1', 'fd00:0:0:2::1', 62), true);
-  t.equal(sameNetwork('::', '0.0.0.0', 1), false, 'of two families');
+  t.equal(sameNetwork('::', '0.0.0.0', 1), false, 'different address families');
   t.equal(sameNetwork('', '', 24), false, 'no addresses at all');
 });
 
-test('the first and the last address of a network are no place for a host', async (t) => {
+test('network and broadcast addresses are refused as host addresses', async (t) => {
   t.match(hostPartProblem('10.0.0.0', 24), 'network itself');
   t.match(hostPartProblem('10.0.0.255', 24), 'broadcast');
   t.equal(hostPartProblem('10.0.0.255', 23), undefined);

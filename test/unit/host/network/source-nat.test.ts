@@ -3,7 +3,7 @@ import { masquerades, parseIptablesRules, parseNftRules } from '../../../../lib/
 
 const network = { ip: '10.88.0.100', prefix: 24 };
 
-test("only those of iptables' rules count that apply to the network", async (t) => {
+test('an iptables NAT rule counts only if it applies to the network', async (t) => {
   const judged = (...rules: string[]) =>
     masquerades(parseIptablesRules(`*nat\n${rules.join('\n')}\nCOMMIT\n`), network);
   t.ok(judged('-A POSTROUTING -o eth1 -j MASQUERADE'));
@@ -15,7 +15,7 @@ test("only those of iptables' rules count that apply to the network", async (t) 
   t.notOk(judged('-A POSTROUTING -s 10.89.0.0/24 -j podman', '-A podman ! -d 224.0.0.0/4 -j MASQUERADE'));
 });
 
-test("the same for nft's rules", async (t) => {
+test('an nftables NAT rule counts only if it applies to the network', async (t) => {
   const place = { family: 'inet', table: 'site' };
   const rule = (chain: string, ...expr: unknown[]) => ({ rule: { ...place, chain, expr } });
   const from = (right: unknown) => ({

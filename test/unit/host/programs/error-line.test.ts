@@ -94,7 +94,7 @@ test('standard output is quoted if it explains more than standard error', async 
   t.equal(errorLine('', ''), '');
 });
 
-test('of a Python traceback the exception is quoted', async (t) => {
+test('the exception line of a Python traceback is quoted', async (t) => {
   const traceback = 'Traceback (most recent call last):\n  File "/usr/sbin/crm", line 4\n    raise error\nKeyError: 7';
   t.equal(errorLine(traceback), 'KeyError: 7');
 });
@@ -157,7 +157,7 @@ test('entries from before the given time are left out', async (t) => {
   );
 });
 
-test('systemd says how a daemon was killed', async (t) => {
+test("systemd's message about a killed daemon is quoted", async (t) => {
   const killed = 'x.service: Main process exited, code=killed, status=9/KILL';
   t.equal(journalError(journal(`7 6 ready\n1 4 ${killed}`)), `${killed}; ready`);
   t.equal(journalError(journal(`7 3 bad query\n1 4 ${killed}`)), `${killed}; bad query`);

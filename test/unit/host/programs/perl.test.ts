@@ -14,5 +14,5 @@ test('modules are loaded with all that they need, and the first failure is quote
   const { loaded, failure } = await load(['Needy', 'Good']);
   t.same([loaded, failure], [[], { name: 'Needy', error: "Can't locate Absent/Driver.pm" }]);
   t.same((await load(['Needy', 'Good'], true)).loaded, ['Good']);
-  await t.rejects(load(['Fatal']), /perl does not run/, 'a crash is no success');
+  await t.rejects(load(['Fatal']), /perl does not run/, 'a crash of perl is an error');
 });

@@ -6,7 +6,7 @@ import { failureText, run, runOk, useSeparateProcessGroups } from '../../../../l
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 
-test('what a command says and how it ends', async (t) => {
+test("run returns a command's output and exit code", async (t) => {
   const result = await run('sh', ['-c', 'echo out; echo err >&2; exit 3']);
   t.strictSame(result, {
     command: "sh -c 'echo out; echo err >&2; exit 3'",
@@ -20,7 +20,7 @@ test('what a command says and how it ends', async (t) => {
   });
 });
 
-test('arguments arrive as they are: no shell reads them', async (t) => {
+test('arguments are passed verbatim, without a shell', async (t) => {
   const words = ['a b', '$HOME', '*', "it's", '"', '\\', ';', '', '節'];
   const { stdout } = await run('printf', ['%s|', ...words]);
   t.equal(stdout, `${words.join('|')}|`);
@@ -36,7 +36,7 @@ test('nothing of our environment is passed on; HOME, PATH with xCAT and LC_ALL a
   t.match(stdout, /^PATH=\S*:\/opt\/xcat\/sbin:/m);
 });
 
-test('long output comes whole, letters of several bytes too', async (t) => {
+test('long output is returned complete, including multi-byte characters', async (t) => {
   const script = 'process.stdout.write("節".repeat(300000)); process.stderr.write("é".repeat(300000))';
   const { stdout, stderr } = await run(process.execPath, ['-e', script]);
   t.equal(stdout === '節'.repeat(300_000), true);
@@ -48,9 +48,9 @@ test('standard input is the given text, or nothing', async (t) => {
   t.equal((await run('cat', [])).stdout, '');
 });
 
-test('a command that is too slow is killed, and what it said until then is kept', async (t) => {
+test('a command that times out is killed, and its output so far is kept', async (t) => {
   const timers = t.capture(globalThis, 'setTimeout', setTimeout);
-  // The time limit expires as soon as the command has said something.
+  // The time limit expires as soon as the command has printed something.
   const expire = () =>
     timers
       .args()
@@ -66,19 +66,19 @@ test('the deadline can only shorten the limit', async (t) => {
   t.equal((await run('sleep', ['60'], { timeoutMs: 200, deadline: Deadline.in(600_000) })).timedOut, true);
 });
 
-test('a process left behind with our pipe does not keep us waiting', async (t) => {
+test('run does not wait for a background process that holds its pipe open', async (t) => {
   const result = await run('sh', ['-c', 'sleep 600 & echo $!; exit 4']);
   t.match(result, { code: 4, stdout: /^[1-9]\d*$/, timedOut: false });
   t.ok(result.stdout && process.kill(Number(result.stdout)), 'it is still running');
 });
 
-test('a program that is not there', async (t) => {
+test('a missing program is reported as not installed', async (t) => {
   const result = await run('xcatha-no-such-program', ['--all']);
   t.match(result, { code: undefined, missing: true, timedOut: false });
   t.equal(failureText(result), 'xcatha-no-such-program --all: not installed');
 });
 
-test('a program that cannot be started', async (t) => {
+test('a program that cannot be executed is reported with its errno', async (t) => {
   const directory = t.testdir({ program: 'no program' });
   const result = await run(`${directory}/program`, []);
   t.match(result, { code: undefined, missing: false, timedOut: false, refusal: 'EACCES' });
@@ -91,7 +91,7 @@ test('a command that is killed has no exit code', async (t) => {
   t.match(failureText(result), /was killed$/);
 });
 
-test('output is told while it comes', async (t) => {
+test('onOutput receives output as it arrives', async (t) => {
   const pieces: string[] = [];
   const seen = `${t.testdir()}/seen`;
   const onOutput = (piece: string) => {
@@ -102,7 +102,7 @@ test('output is told while it comes', async (t) => {
   t.strictSame(pieces, ['one\n', 'two\n']);
 });
 
-test('runOk throws what went wrong, each with its id and code', async (t) => {
+test('runOk throws a distinct Failure for an error exit, a timeout and a missing program', async (t) => {
   t.equal((await runOk('echo', ['well'])).stdout, 'well');
   const failed = await failureFrom(() => runOk('sh', ['-c', 'echo one; echo two >&2; exit 3']));
   t.strictSame([failed.id, failed.code], ['command-failed', 1]);
@@ -113,7 +113,7 @@ test('runOk throws what went wrong, each with its id and code', async (t) => {
   t.strictSame([missing.id, missing.code], ['missing-program', 5]);
 });
 
-test('input that never ends does not keep us waiting', async (t) => {
+test('run does not wait for an input stream that never ends', async (t) => {
   t.match(await run('echo', ['done'], { input: new PassThrough() }), { code: 0, stdout: 'done' });
 });
 

@@ -20,7 +20,7 @@ for (const job of [
   'named.service stop waiting',
   'ntpd.service start waiting',
 ]) {
-  test(`a start is given up while Pacemaker stops and "${job}"`, async (t) => {
+  test(`a start is aborted while Pacemaker stops and systemd has the job "${job}"`, async (t) => {
     withJobs(t, pacemakerStops, job);
     t.match(await failureFrom(() => unlessShuttingDown(endless(), 0)), { id: 'node-stopping' });
     t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'node-stopping', message: /\(refused\)$/ });

@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { installedUnit } from '../../../../lib/host/programs/unit-files';
 import { isChanging } from '../../../../lib/host/programs/units';
 
-test('a unit that is on its way is told from one that is lost', async (t) => {
+test('a unit in transition is distinguished from one that is down', async (t) => {
   const state = (active: string, changed: number, job = '') =>
     `ActiveState=${active}\nStateChangeTimestampMonotonic=${changed * 1e6}\n${job}`;
   const [began, now] = [1000, 1000.2];
@@ -12,16 +12,16 @@ test('a unit that is on its way is told from one that is lost', async (t) => {
     ['being stopped for a restart', state('deactivating', 999), true],
     ['between the stop and the start of a restart', state('inactive', 900, 'Job=1234\n'), true],
     ['coming up', state('activating', 999), true],
-    ['stopped in order a moment ago', state('inactive', 998), true],
-    ['stopped in order a while ago', state('inactive', 990), false],
-    ['up again since the look began', state('active', 1000.1), true],
+    ['stopped cleanly a moment ago', state('inactive', 998), true],
+    ['stopped cleanly a while ago', state('inactive', 990), false],
+    ['up again since the check began', state('active', 1000.1), true],
     ['killed', state('failed', 999.9), false],
     ['up all the time', state('active', 20), false],
   ];
   for (const [what, text, changing] of cases) t.equal(isChanging(text, began, now), changing, what);
 });
 
-test("a name that leads to another unit gives that one's, as on Debian nfs-kernel-server does", async (t) => {
+test("a unit alias, such as Debian's nfs-kernel-server, resolves to the real unit", async (t) => {
   const directory = t.testdir({
     own: { 'nfs-server.service': '', 'chrony.service': '' },
     masked: { 'gone.service': t.fixture('symlink', '/dev/null') },

@@ -22,44 +22,44 @@ import { replacementAt } from '../../../../lib/host/storage/replacement';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 
-/** A node's own directory with a file in it, and the shared one that is to be seen in its place. */
-function scene(t: Test) {
+/** Creates a local directory, and the shared directory to attach in its place. */
+function fixture(t: Test) {
   const directory = t.testdir({ local: { xcat: { own: 'own' } }, shared: { xcat: { data: 'data' } } });
   const path = join(directory, 'local', 'xcat');
   const source = join(directory, 'shared', 'xcat');
   return { path, source, attachment: { path, source } };
 }
 
-// What is done on the shared directory, the program does as its own child.
+// The program runs operations on the shared directory in a child process of itself.
 setSelfCommand([process.execPath, join(__dirname, '../../../../xcatha.js')]);
 
 const deadline = Deadline.in(60_000);
 const link = 'symlink';
 
-test('attached, the path shows the shared directory; detached, the original is back', async (t) => {
-  const { path, source, attachment } = scene(t);
+test('attach makes the path show the shared directory, and detach restores the original', async (t) => {
+  const { path, source, attachment } = fixture(t);
   t.equal(attachmentState(attachment), 'detached');
   await attach(attachment, link, deadline);
   t.equal(attachmentState(attachment), 'attached');
   t.equal(readlinkSync(path), source);
   t.strictSame(readdirSync(path), ['data']);
-  t.strictSame(readdirSync(asidePath(path)), ['own'], 'the original waits beside it');
+  t.strictSame(readdirSync(asidePath(path)), ['own'], 'the original is kept beside it');
   await detach(attachment, deadline);
   t.equal(attachmentState(attachment), 'detached');
   t.strictSame(readdirSync(path), ['own']);
   t.strictSame(readdirSync(join(path, '..')), ['xcat'], 'nothing is left beside it');
 });
 
-test('both may be done twice', async (t) => {
-  const { path, attachment } = scene(t);
+test('attach and detach are idempotent', async (t) => {
+  const { path, attachment } = fixture(t);
   for (let turn = 0; turn < 2; turn++) await attach(attachment, link, deadline);
   t.strictSame(readdirSync(path), ['data']);
   for (let turn = 0; turn < 2; turn++) await detach(attachment, deadline);
   t.strictSame(readdirSync(path), ['own']);
 });
 
-test('a path that is not there is made, and is gone again afterwards', async (t) => {
-  const { path, source } = scene(t);
+test('attach creates a missing path, and detach removes it again', async (t) => {
+  const { path, source } = fixture(t);
   const attachment = { path: join(path, 'deep', 'er'), source };
   checkAttachable(attachment, link);
   await attach(attachment, link, deadline);
@@ -77,15 +77,15 @@ const interrupted = {
     renameSync(path, asidePath(path));
     symlinkSync(source, path);
   },
-  'a package made the directory again while the original stood aside': (path: string) => {
+  'a package recreated the directory while the original was moved aside': (path: string) => {
     renameSync(path, asidePath(path));
     mkdirSync(path);
   },
 };
 
 for (const [what, interrupt] of Object.entries(interrupted)) {
-  test(`attach goes on from any state: ${what}`, async (t) => {
-    const { path, source, attachment } = scene(t);
+  test(`attach resumes after an interruption: ${what}`, async (t) => {
+    const { path, source, attachment } = fixture(t);
     interrupt(path, source);
     checkAttachable(attachment, link);
     await attach(attachment, link, deadline);
@@ -97,8 +97,8 @@ for (const [what, interrupt] of Object.entries(interrupted)) {
 }
 
 for (const [what, interrupt] of Object.entries(interrupted)) {
-  test(`detach goes on from any state: ${what}`, async (t) => {
-    const { path, source, attachment } = scene(t);
+  test(`detach resumes after an interruption: ${what}`, async (t) => {
+    const { path, source, attachment } = fixture(t);
     interrupt(path, source);
     await detach({ ...attachment, by: link }, deadline);
     t.strictSame(readdirSync(path), ['own']);
@@ -106,17 +106,17 @@ for (const [what, interrupt] of Object.entries(interrupted)) {
   });
 }
 
-test('nothing of the shared storage is needed to detach', async (t) => {
-  const { path, source, attachment } = scene(t);
+test('detach works without the shared storage', async (t) => {
+  const { path, source, attachment } = fixture(t);
   await attach(attachment, link, deadline);
   rmSync(source, { recursive: true });
-  t.equal(attachmentState(attachment), 'attached', 'a link into nowhere is still ours');
+  t.equal(attachmentState(attachment), 'attached', 'a dangling link still counts as attached');
   await detach(attachment, deadline);
   t.strictSame(readdirSync(path), ['own']);
 });
 
-test('a link to elsewhere is foreign: refused, and left alone', async (t) => {
-  const { path, attachment } = scene(t);
+test('a link to another target is refused as foreign and left alone', async (t) => {
+  const { path, attachment } = fixture(t);
   rmSync(path, { recursive: true });
   symlinkSync('/elsewhere', path);
   t.equal(attachmentState(attachment), 'foreign');
@@ -127,16 +127,16 @@ test('a link to elsewhere is foreign: refused, and left alone', async (t) => {
   t.equal(readlinkSync(path), '/elsewhere');
 });
 
-/** The local original waits, and somebody has put a directory of his own in the place of the link. */
+/** The local original has been moved aside, and a new directory has replaced the link. */
 function replaced(t: Test) {
-  const { path, source, attachment } = scene(t);
+  const { path, source, attachment } = fixture(t);
   renameSync(path, asidePath(path));
   mkdirSync(path);
   writeFileSync(join(path, 'newer'), 'newer');
   return { path, source, attachment: { ...attachment, by: link } as const };
 }
 
-test('what has come into the place of a link is kept, whatever is done next', async (t) => {
+test('attach and detach both keep a directory that has replaced the link', async (t) => {
   for (const act of ['attach', 'detach'] as const) {
     const { path, attachment } = replaced(t);
     const said: string[] = [];
@@ -153,13 +153,13 @@ test('what has come into the place of a link is kept, whatever is done next', as
   }
 });
 
-test('who is not known to have been a link is left alone: it may be the original', async (t) => {
+test('detach leaves a directory alone unless the path is known to have been a link', async (t) => {
   const { path, source } = replaced(t);
   await detach({ path, source }, deadline);
   t.strictSame([readdirSync(path), readdirSync(asidePath(path))], [['newer'], ['own']]);
 });
 
-test('a directory in the place of a link: what it holds, and whether somebody is at work on it', async (t) => {
+test('replacementAt reports the size of a directory that replaced a link, and whether it is still growing', async (t) => {
   const { path, attachment } = replaced(t);
   const later = Date.now() + 60_000;
   t.same(replacementAt(attachment), { size: 'little', isGrowing: true });
@@ -170,16 +170,20 @@ test('a directory in the place of a link: what it holds, and whether somebody is
   rmSync(join(path, 'newer'));
   t.same(replacementAt(attachment, later), { size: 'nothing', isGrowing: false });
   rmSync(path, { recursive: true });
-  t.same(replacementAt(attachment), { size: 'nothing', isGrowing: true }, 'removed, and about to be made anew');
+  t.same(
+    replacementAt(attachment),
+    { size: 'nothing', isGrowing: true },
+    'just removed, and possibly about to be recreated',
+  );
   t.equal(replacementAt(attachment, later), undefined, 'removed for good');
   renameSync(asidePath(path), path);
   t.equal(replacementAt(attachment), undefined, 'the original itself');
 });
 
-test('newer content becomes the shared data; the former one is kept beside it', async (t) => {
+test('an adopted replacement becomes the shared data, and the previous data is kept beside it', async (t) => {
   const { path, source, attachment } = replaced(t);
   const shared = dirname(source);
-  // Half a copy of an attempt that was killed.
+  // A partial copy from an attempt that was killed.
   mkdirSync(join(shared, 'xcat.xcatha-incoming', 'half'), { recursive: true });
   await adoptReplacement(attachment, shared, deadline);
   t.strictSame(readdirSync(source), ['newer']);
@@ -190,9 +194,9 @@ test('newer content becomes the shared data; the former one is kept beside it', 
   t.strictSame(readdirSync(path), ['own']);
 });
 
-test('killed in the middle of that, the next start ends it, on whichever node', async (t) => {
+test('an interrupted adoption is completed by the next start on any node', async (t) => {
   for (const formerIsThere of [true, false]) {
-    const { source, attachment } = scene(t);
+    const { source, attachment } = fixture(t);
     renameSync(source, successorPath(source));
     if (formerIsThere) mkdirSync(source);
     await finishReplacements(dirname(source), [attachment], deadline);
@@ -201,19 +205,19 @@ test('killed in the middle of that, the next start ends it, on whichever node', 
   }
 });
 
-test('a mount point takes no link, but another mount on top', async (t) => {
+test('a mount point cannot be attached by symlink, but can by bind mount', async (t) => {
   const attachment = { path: '/proc', source: '/nowhere/proc' };
   t.equal(attachmentState(attachment), 'foreign');
   t.equal((await failureFrom(() => checkAttachable(attachment, 'symlink'))).id, 'path-mounted');
   checkAttachable(attachment, 'bind');
 });
 
-test('a bind mount is known for ours also when the shared directory is no longer where it was', async (t) => {
+test('a bind mount is recognised as attached even after the shared directory has gone', async (t) => {
   const device = mountAt(readMounts(), '/proc')?.device ?? '';
   t.equal(attachmentState({ path: '/proc', source: '/nowhere/proc', device }), 'attached');
   t.equal(attachmentState({ path: '/proc', source: '/nowhere/proc', device: '0:0' }), 'foreign');
   const given = { path: '/a', source: '/proc/sys' };
   t.strictSame(withMountDetails([given], 'bind'), [{ ...given, by: 'bind', device }]);
   const [covering = given] = withMountDetails([{ path: '/proc', source: '/proc/sys' }], 'bind');
-  t.equal(attachmentState(covering), 'foreign', 'what was there before is not, though it is of the same file system');
+  t.equal(attachmentState(covering), 'foreign', 'a pre-existing mount is foreign, even from the same file system');
 });

@@ -21,7 +21,7 @@ import { compiledProgram, failureFrom } from '../../support';
 const long = () => Deadline.in(120_000);
 const limitMs = 4000;
 
-function scene(t: Test, type = 'nfs4') {
+function fixture(t: Test, type = 'nfs4') {
   const top = fs.realpathSync(t.testdir({ 'on nfs': { file: 'old', zones: { db: 'zone' } }, state: {} }));
   const shared = join(top, 'on nfs');
   const escaped = shared.replace(' ', '\\040');
@@ -68,7 +68,7 @@ async function hold(t: Test, path: string, what: 'lease' | 'lock'): Promise<() =
 const untilWaiting = () => waitUntil(() => leaseWaits().length > 0, long());
 
 test('the lease, the version and the returned delegations are those of the mount', async (t) => {
-  scene(t);
+  fixture(t);
   const read = readMounts().map((mount) => [leaseSeconds(mount), nfsVersion(mount), returnedDelegations(mount)]);
   t.strictSame(read, [
     [90, undefined, 0],
@@ -77,7 +77,7 @@ test('the lease, the version and the returned delegations are those of the mount
 });
 
 test('on NFSv4, and only there, files are read and overwritten with O_DIRECT', async (t) => {
-  const path = join(scene(t).shared, 'file');
+  const path = join(fixture(t).shared, 'file');
   t.match(toolFor({ op: 'read', path }, limitMs).command.join(' '), /iflag=direct/);
   t.match(toolFor({ op: 'overwrite', path, text: '' }, limitMs).command.join(' '), /oflag=direct/);
   t.notMatch(toolFor({ op: 'read', path: '/etc/hosts' }, limitMs).command.join(' '), /direct/);
@@ -85,7 +85,7 @@ test('on NFSv4, and only there, files are read and overwritten with O_DIRECT', a
 });
 
 test('outside a start, a delayed write is given up: it degrades a monitor, and blocks no other request', async (t) => {
-  const { shared } = scene(t);
+  const { shared } = fixture(t);
   const path = join(shared, 'file');
   await hold(t, path, 'lease');
   const failure = await failureFrom(() => sharedStorage(shared, long(), limitMs).write(path, 'new'));
@@ -95,7 +95,7 @@ test('outside a start, a delayed write is given up: it degrades a monitor, and b
 });
 
 test('a start waits for a delayed write beyond its limit, and says why', async (t) => {
-  const { shared, lines, inStart } = scene(t);
+  const { shared, lines, inStart } = fixture(t);
   const path = join(shared, 'file');
   const release = await hold(t, path, 'lease');
   const start = inStart(() => sharedStorage(shared, long(), limitMs).write(path, 'new'));
@@ -109,34 +109,34 @@ test('a start waits for a delayed write beyond its limit, and says why', async (
 });
 
 test('a start whose timeout is shorter than the lease fails with that reason', async (t) => {
-  const { blocked, inStart } = scene(t);
+  const { blocked, inStart } = fixture(t);
   t.match(await failureFrom(() => inStart(() => blocked(Deadline.in(limitMs + 2000)))), { id: 'storage-delayed' });
 });
 
-test('a server that accepts no write hangs, also for a start', async (t) => {
-  const { blocked, breakServer, inStart, lines } = scene(t);
+test('a server that accepts no write is reported as hung, even during a start', async (t) => {
+  const { blocked, breakServer, inStart, lines } = fixture(t);
   breakServer();
   t.match(await failureFrom(() => inStart(blocked)), { id: 'storage-hung', monitorCode: 1 });
   t.strictSame(lines, [], 'it was not waited for');
 });
 
-test('a server that fails during the wait ends it', async (t) => {
-  const { blocked, breakServer, inStart } = scene(t);
+test('a start stops waiting for a lease if the server fails', async (t) => {
+  const { blocked, breakServer, inStart } = fixture(t);
   const failure = failureFrom(() => inStart(blocked));
   await untilWaiting();
   breakServer();
   t.match(await failure, { id: 'storage-hung' });
 });
 
-test('other storage is not waited for', async (t) => {
-  const { shared, blocked, inStart } = scene(t, 'nfs');
+test('a start waits for leases only on NFSv4', async (t) => {
+  const { shared, blocked, inStart } = fixture(t, 'nfs');
   await hold(t, join(shared, 'file'), 'lease');
   await inStart(async () => t.equal(await recallDelegations([shared], long()), false));
   t.match(await failureFrom(() => inStart(blocked)), { id: 'storage-hung' });
 });
 
 test('a service starts at once during a recall, and again after it if it has failed', async (t) => {
-  const { shared, inStart } = scene(t);
+  const { shared, inStart } = fixture(t);
   const zone = join(shared, 'zones', 'db');
   const release = await hold(t, zone, 'lease');
   const { mtimeMs } = fs.statSync(zone);
@@ -158,7 +158,7 @@ test('a service starts at once during a recall, and again after it if it has fai
 });
 
 test("a database's start waits for a lock on one of its files", async (t) => {
-  const { shared, inStart, lines } = scene(t);
+  const { shared, inStart, lines } = fixture(t);
   const release = await hold(t, join(shared, 'file'), 'lock');
   const start = inStart(() => awaitDatabaseFiles(shared, long()));
   await Promise.race([untilWaiting(), start]);

@@ -7,7 +7,7 @@ import { sourceTree } from '../../support';
 
 const recorded = (name: string) => readFileSync(join(sourceTree, 'test/unit/host/recorded', `${name}.output`), 'utf8');
 
-test('the states that DRBD 8.4.11 has printed', async (t) => {
+test('the recorded states of DRBD 8.4.11 are parsed', async (t) => {
   const cases = {
     'in-sync': { role: 'Primary', disk: 'UpToDate', minors: [0], peers: [{ role: 'Secondary', disk: 'UpToDate' }] },
     synchronising: {
@@ -26,7 +26,7 @@ test('the states that DRBD 8.4.11 has printed', async (t) => {
   t.same(parseDrbdStates('exists -\n'), []);
 });
 
-// Written after the source of drbdsetup 9; no DRBD 9 was run.
+// Based on the source of drbdsetup 9; no DRBD 9 was run.
 const nine = `exists resource name:r0 role:Primary suspended:no force-io-failures:no write-ordering:flush may_promote:no promotion_score:10102
 exists connection name:r0 peer-node-id:1 conn-name:mn2.example.org connection:Connected role:Secondary congested:no
 exists connection name:r0 peer-node-id:2 conn-name:witness connection:Connecting role:Unknown congested:no
@@ -40,7 +40,7 @@ exists resource name:home role:Secondary suspended:no-data,quorum
 exists device name:home volume:0 minor:9 backing_dev:none disk:Diskless client:no quorum:no size:0
 exists -`;
 
-test('DRBD 9 with several resources, peers and volumes', async (t) => {
+test('DRBD 9 states with several resources, peers and volumes are parsed', async (t) => {
   const peers = [
     { name: 'mn2.example.org', disk: 'Inconsistent', replication: 'SyncSource', percent: 75 },
     { name: 'witness', connection: 'Connecting', disk: 'DUnknown', replication: 'Off' },
@@ -51,7 +51,7 @@ test('DRBD 9 with several resources, peers and volumes', async (t) => {
   ]);
 });
 
-test('the options that drbdadm has printed for either release, with those of the common section', async (t) => {
+test('options are parsed from drbdadm dump of 8.4 and 9, including the common section', async (t) => {
   for (const release of ['8.4', '9']) {
     const options = parseDrbdOptions(recorded(`drbdadm-${release}-dump`));
     t.match(options, {

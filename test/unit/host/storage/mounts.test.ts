@@ -25,7 +25,7 @@ const text = `22 1 8:1 / / rw,relatime - ext4 /dev/sda1 rw
 `;
 const mounts = parseMounts(text);
 
-test('a line of mountinfo', async (t) => {
+test('a mountinfo line is parsed into its fields', async (t) => {
   const expected = {
     id: '40',
     mountPoint: '/shared',
@@ -38,7 +38,7 @@ test('a line of mountinfo', async (t) => {
   t.equal(mounts.length, 11);
 });
 
-test('what a second mount would destroy', async (t) => {
+test('single-node file systems are distinguished from cluster and network file systems', async (t) => {
   const judged = (type: string, source: string) =>
     parseMounts(`22 1 0:22 / /shared rw - ${type} ${source} rw\n`).map(isSingleNodeFileSystem)[0];
   t.same(
@@ -59,7 +59,7 @@ test('the topmost mount at a path is the one that counts', async (t) => {
   t.equal(mountAt(mounts, '/inst'), undefined);
 });
 
-test('the mount that a path lies on', async (t) => {
+test('mountOf finds the mount that contains a path', async (t) => {
   t.equal(mountOf(mounts, '/shared/install/x')?.mountPoint, '/shared');
   t.equal(mountOf(mounts, '/sharedmore')?.mountPoint, '/');
   t.equal(mountOf(mounts, '/shared')?.mountPoint, '/shared');
@@ -96,7 +96,7 @@ test('the mounts of this machine are read', async (t) => {
   t.equal(mountAt(readMounts(), '/proc')?.type, 'proc');
 });
 
-test('file systems that no other node can see', async (t) => {
+test('the root file system, tmpfs and ramfs are recognised as local to the node', async (t) => {
   const memory = parseMounts(
     `${text}50 22 0:50 / /dev/shm rw - tmpfs tmpfs rw\n51 22 0:51 / /ram rw - ramfs ramfs rw\n`,
   );
@@ -110,7 +110,7 @@ test('file systems that no other node can see', async (t) => {
   );
 });
 
-test('what a file system is under xCAT and a database', async (t) => {
+test("file system types are graded as suitable, risky or unusable for xCAT's data", async (t) => {
   for (const type of ['ext4', 'xfs', 'gfs2', 'ocfs2', 'ceph', 'glusterfs', 'fuse.glusterfs', 'gpfs']) {
     t.equal(fileSystemProblem(type, 'sqlite'), undefined, type);
   }

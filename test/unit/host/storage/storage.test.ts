@@ -15,22 +15,22 @@ import { compiledProgram, failureFrom } from '../../support';
 const limitMs = 60_000;
 
 /** A shared directory with one file, and a place for the run state. */
-function scene(t: Test): string {
+function fixture(t: Test): string {
   const directory = t.testdir({ shared: { file: 'text' }, state: {} });
   process.env.HA_RSCTMP = join(directory, 'state');
   setSelfCommand(compiledProgram);
   return join(directory, 'shared');
 }
 
-/** Does the child's part in this very process. */
+/** Serves a storage request in this process instead of a child. */
 function serve(request: object, expires = uptimeSeconds() + 60): Record<string, unknown> {
   return JSON.parse(serveStorageRequest(JSON.stringify({ ...request, expires })));
 }
 
 const storageOf = (directory: string) => sharedStorage(directory, Deadline.in(limitMs), limitMs);
 
-test('a child reads and writes, and its answer comes back', async (t) => {
-  const shared = scene(t);
+test('shared files are read and written through a child process', async (t) => {
+  const shared = fixture(t);
   const read = (name: string) => storageOf(shared).read(join(shared, name));
   t.strictSame(await read('file'), 'text');
   t.strictSame(await read('absent'), null);
@@ -40,14 +40,14 @@ test('a child reads and writes, and its answer comes back', async (t) => {
 });
 
 test('a system error is a Failure that names the directory', async (t) => {
-  const shared = scene(t);
+  const shared = fixture(t);
   const failure = await failureFrom(() => storageOf(shared).read(shared));
   t.equal(failure.id, 'storage-error');
   t.match(failure.message, new RegExp(`^${shared}: .*cat: .*Is a directory`));
 });
 
-test('storage that hangs is a Failure within the limit, and its child is told to end', async (t) => {
-  const shared = scene(t);
+test('hung storage gives storage-hung within the limit, and the child is killed', async (t) => {
+  const shared = fixture(t);
   const fifo = join(shared, 'fifo');
   execFileSync('mkfifo', [fifo]); // a read of it waits for a writer that never comes
   const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(limitMs), 600).read(fifo));
@@ -61,7 +61,7 @@ test('storage that hangs is a Failure within the limit, and its child is told to
 });
 
 test('the deadline shortens the limit', async (t) => {
-  const shared = scene(t);
+  const shared = fixture(t);
   execFileSync('mkfifo', [join(shared, 'fifo')]);
   fakeClock(t);
   const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(300), limitMs).read(join(shared, 'fifo')));
@@ -69,7 +69,7 @@ test('the deadline shortens the limit', async (t) => {
 });
 
 test('while a child hangs no second one is started', async (t) => {
-  const shared = scene(t);
+  const shared = fixture(t);
   // This process stands for the child that SIGKILL could not end.
   remember(stuckRecord(shared), identify(process.pid));
   setSelfCommand(['/nonexistent/program']);
@@ -78,22 +78,22 @@ test('while a child hangs no second one is started', async (t) => {
   t.match(failure.message, `process ${process.pid} still waits for it`);
 });
 
-test('a child that is gone, or whose number another process has now, is no child that hangs', async (t) => {
-  const shared = scene(t);
+test('a child that has exited, or whose pid was reused, does not count as hung', async (t) => {
+  const shared = fixture(t);
   remember(stuckRecord(shared), { pid: process.pid, startTime: '1' });
   t.strictSame(await storageOf(shared).read(join(shared, 'file')), 'text');
 });
 
-test('a write whose asker has given up is not carried out, and leaves nothing behind', async (t) => {
-  const shared = scene(t);
+test('an expired write request is not carried out, and leaves nothing behind', async (t) => {
+  const shared = fixture(t);
   const path = join(shared, 'file');
   t.match(serve({ op: 'write', path, text: 'late' }, uptimeSeconds() - 1), { error: /too old/ });
   t.equal(readFileSync(path, 'utf8'), 'text');
   t.strictSame(readdirSync(shared), ['file']);
 });
 
-test('a write replaces the file whole, for root alone to read', async (t) => {
-  const shared = scene(t);
+test('a write replaces the file atomically, with mode 0600', async (t) => {
+  const shared = fixture(t);
   const path = join(shared, 'deep', 'er', 'file');
   t.strictSame(serve({ op: 'write', path, text: 'one' }), {});
   const { ino } = statSync(path);
@@ -104,8 +104,8 @@ test('a write replaces the file whole, for root alone to read', async (t) => {
   t.strictSame(readdirSync(join(shared, 'deep', 'er')), ['file']);
 });
 
-test('a sign of life is written over the one before', async (t) => {
-  const shared = scene(t);
+test('overwrite updates an existing heartbeat file in place', async (t) => {
+  const shared = fixture(t);
   const overwrite = (path: string, text: string) => storageOf(shared).overwrite(path, text);
   const path = join(shared, 'sequence');
   writeFileSync(path, '0001\n');
@@ -115,20 +115,20 @@ test('a sign of life is written over the one before', async (t) => {
   t.equal(statSync(path).ino, ino);
   for (const absent of [['sequence.other'], ['absent', 'sequence']]) {
     t.same(await overwrite(join(shared, ...absent), '0003\n'), false);
-    t.notOk(existsSync(join(shared, ...absent)), 'and it does not come to be by that');
+    t.notOk(existsSync(join(shared, ...absent)), 'a missing file is not created');
   }
   const failure = await failureFrom(() => overwrite(shared, '0003\n'));
   t.equal(failure.id, 'storage-error');
 });
 
-test('no room left has a name of its own', async (t) => {
-  const failure = await failureFrom(() => storageOf(scene(t)).overwrite('/dev/full', '0001\n'));
+test('ENOSPC is reported as storage-full', async (t) => {
+  const failure = await failureFrom(() => storageOf(fixture(t)).overwrite('/dev/full', '0001\n'));
   t.equal(failure.id, 'storage-full');
   t.match(failure.message, /^no space is left in .*No space left on device/);
 });
 
-test('what paths are', async (t) => {
-  const shared = scene(t);
+test('kinds classifies paths as directory, file, other or absent', async (t) => {
+  const shared = fixture(t);
   mkdirSync(join(shared, 'directory'));
   writeFileSync(join(shared, 'empty'), '');
   symlinkSync('directory', join(shared, 'link'));
@@ -150,18 +150,18 @@ test('what paths are', async (t) => {
 });
 
 test('the probe leaves nothing behind, and says why when it cannot write', async (t) => {
-  const shared = scene(t);
+  const shared = fixture(t);
   const before = readdirSync(shared);
   t.strictSame(serve({ op: 'probe', directory: shared }), {});
   t.strictSame(readdirSync(shared), before);
   t.match(serve({ op: 'probe', directory: join(shared, 'absent') }), { error: /ENOENT/ });
 });
 
-test('a request that is none is answered with an error', async (t) => {
+test('a malformed request is answered with an error', async (t) => {
   t.match(JSON.parse(serveStorageRequest('not JSON')), { error: /JSON/ });
 });
 
-test('a file system is known by whichever path leads to it, and is not touched for that', async (t) => {
+test("a path's file system is found through symbolic links, without accessing that file system", async (t) => {
   const directory = t.testdir({ local: {} });
   symlinkSync('/shared/xcat/etc', join(directory, 'link'));
   symlinkSync('local/../link', join(directory, 'relative'));
@@ -179,7 +179,7 @@ test('a file system is known by whichever path leads to it, and is not touched f
   t.equal(device(join(directory, 'loop')), '8:1');
 });
 
-test('what was not said of a path is no absence: the answer may have had no room', async (t) => {
+test("a path missing from stat's output is an error, not absent, since the output may be truncated", async (t) => {
   const { read } = toolFor({ op: 'kinds', paths: ['/one', '/two'] }, limitMs);
   const absent = (path: string) => `stat: cannot statx '${path}': No such file or directory`;
   const said = 'directory:/one\n';

@@ -20,13 +20,13 @@ async function configurations() {
 test('an attempt that may have begun before the repair of its level is refused, once', async (t) => {
   process.env.HA_RSCTMP = t.testdir();
   const { broken, repaired } = await configurations();
-  t.equal(whyRefuse(repaired, after(1)), undefined, 'a recent change alone is no reason');
+  t.equal(whyRefuse(repaired, after(1)), undefined, 'a recent CIB change alone causes no refusal');
   t.match(whyRefuse(broken, after(-1)), /no fencing device/);
   t.match(whyRefuse(repaired, after(1)), /may have begun before/);
   t.equal(whyRefuse(repaired, after(2)), undefined);
 });
 
-test('a later attempt is not, nor is a call by a person', async (t) => {
+test('an attempt long after the repair is not refused, nor is a manual call', async (t) => {
   process.env.HA_RSCTMP = t.testdir();
   const { broken, repaired } = await configurations();
   whyRefuse(broken, after(-1));
@@ -34,7 +34,7 @@ test('a later attempt is not, nor is a call by a person', async (t) => {
   t.equal(whyRefuse(repaired, after(60)), undefined);
 });
 
-test('the fencer asks for a reboot only where no device follows, whatever the CIB says by now', async (t) => {
+test('a reboot request from the fencer is refused whatever the CIB says, since it means that no device follows', async (t) => {
   const { repaired } = await configurations();
   t.match(whyRefuse(repaired, { ...after(60), action: 'reboot' }), /may have begun before/);
   t.equal(whyRefuse(repaired, { ...after(60), action: 'reboot', startedAt: undefined }), undefined);

@@ -30,7 +30,7 @@ test('the arbiter may consent where a real device has to succeed after it', asyn
   }
 });
 
-test('it must not consent anywhere else, and that is reported as a gap', async (t) => {
+test('the arbiter must not consent unless a real device follows it, and such a topology is reported as a gap', async (t) => {
   const unsafe = [
     [],
     [level('mn1', 1, 'fence-xcatha,fence-mn1')],

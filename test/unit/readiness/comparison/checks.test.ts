@@ -32,7 +32,7 @@ test('sources that do not fit into a report are a warning', async (t) => {
   );
 });
 
-test('what the active node lacks is a fault now, and not after a failover', async (t) => {
+test('the advice distinguishes a file missing on the active node from one missing after a failover', async (t) => {
   const remedy = async (credentials: Record<string, string>) => {
     const look = await goodLook({ comparison: comparison({}, { credentials }) });
     return localStateChecks.find(({ id }) => id === 'nodes-credentials')?.judge(look).remedy;

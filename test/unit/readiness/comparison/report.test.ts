@@ -15,7 +15,11 @@ test('two nodes get the same keyed digests for the same files, and nobody else d
   t.strictSame(keyedDigests(digests('one'), mn2, mn1.public), published);
   t.notSame(keyedDigests(digests('two'), mn2, mn1.public), published);
   for (const { public: key } of [mn1, mn2]) t.notSame(keyedDigests(digests('one'), reader, key), published);
-  t.not(published.synclists['/tmp/guess'], published.synclists['/etc/shadow'], 'a file with a guess shows nothing');
+  t.not(
+    published.synclists['/tmp/guess'],
+    published.synclists['/etc/shadow'],
+    'a file with guessed content gets a different digest, so it reveals nothing',
+  );
 });
 
 test("a report stays below Pacemaker's limit, and counts the sources that it leaves out", async (t) => {
