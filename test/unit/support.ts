@@ -7,15 +7,15 @@ import { type Finding, findingText } from '../../lib/site/finding';
 export const sourceTree = join(__dirname, '..', '..', '..', '..');
 
 /**
- * How the compiled program is started, for setSelfCommand: with it, real children can be had in a unit test. Without the
- * modules that tap puts into every child, which take longer to load than the child takes to work.
+ * The command that starts the compiled program, for setSelfCommand, so that a unit test can have real child processes. It omits the modules
+ * that tap preloads into every child, which take longer to load than the child takes to run.
  */
 export const compiledProgram: readonly string[] = [
   ...['/usr/bin/env', '-u', 'NODE_OPTIONS', process.execPath],
   join(sourceTree, 'build', 'js', 'xcatha.js'),
 ];
 
-/** The Failure that an action ends in; anything else (success, another error) is an error of the test. */
+/** Returns the Failure that an action throws. Throws if the action succeeds or throws anything else. */
 export async function failureFrom(action: () => unknown): Promise<Failure> {
   try {
     await action();

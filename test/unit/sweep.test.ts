@@ -35,7 +35,7 @@ const trace = `7  100.000001 execve("/usr/lib/ocf/resource.d/xcat/xcat-db", ["/u
 
 const points = pointsOf(parseTrace(trace));
 
-test('the points of a trace: what the action changes, what it starts, what its child on storage changes', (t) => {
+test("a trace's injection points are the action's changes, its commands, and its storage child's changes", (t) => {
   t.strictSame(
     points.map(({ syscall, ordinal, name, kind }) => [syscall, ordinal, name, kind]),
     [
@@ -57,7 +57,7 @@ test('the points of a trace: what the action changes, what it starts, what its c
   t.end();
 });
 
-test('killed before each change, and before, right after and in the middle of each command', (t) => {
+test('a kill sweep injects before each change, and before, during and after each command', (t) => {
   t.strictSame(strikesAt(points, 'kill', whole, new Set()).map(strikeName), [
     'group killed before openat 2, openat /run/x/.db.PID',
     'process killed before write 1, write /run/x/.db.PID',
@@ -76,7 +76,7 @@ test('killed before each change, and before, right after and in the middle of ea
   t.end();
 });
 
-test('failing: each change and sync with an error, each command by not starting and by failing', (t) => {
+test('a failure sweep fails each change and sync, and makes each command fail or not start', (t) => {
   t.strictSame(strikesAt(points, 'fail', whole, new Set()).map(strikeName), [
     'ENOSPC at openat 2, openat /run/x/.db.PID',
     'ENOSPC at write 1, write /run/x/.db.PID',
@@ -90,37 +90,37 @@ test('failing: each change and sync with an error, each command by not starting 
   t.end();
 });
 
-test('the bounded form: one way each, no point twice, none that was struck before, no more than asked for', (t) => {
+test('a bounded sweep injects once per point, skips points already covered, and respects its limit', (t) => {
   const each = { points: 'each', restartEvery: 1 } as const;
   const twice = [...points, ...points];
-  const strikes = strikesAt(twice, 'kill', each, new Set(['unlink unlink /run/x/there']));
-  t.equal(strikes.length, 6);
-  t.strictSame(strikes, strikesAt(points, 'kill', each, new Set(['unlink unlink /run/x/there'])));
+  const injections = strikesAt(twice, 'kill', each, new Set(['unlink unlink /run/x/there']));
+  t.equal(injections.length, 6);
+  t.strictSame(injections, strikesAt(points, 'kill', each, new Set(['unlink unlink /run/x/there'])));
   const few = strikesAt(points, 'kill', { ...each, atMost: 3 }, new Set()).map(strikeName);
   t.equal(few.length, 3);
-  t.match(few[2], /exit_group|unlink/, 'they reach to the end');
+  t.match(few[2], /exit_group|unlink/, 'the selection reaches the end of the trace');
   t.end();
 });
 
-test('in parts: together they are all of it, and no strike is in two', (t) => {
+test('the parts of a sweep cover every injection exactly once', (t) => {
   const all = { points: 'all', restartEvery: 1 } as const;
-  const wholly = strikesAt(points, 'kill', all, new Set()).map(strikeName);
+  const complete = strikesAt(points, 'kill', all, new Set()).map(strikeName);
   const parts = [1, 2, 3].map((number) =>
     strikesAt(points, 'kill', { ...all, part: { number, of: 3 } }, new Set()).map(strikeName),
   );
-  t.ok(parts.every((part) => part.length >= Math.floor(wholly.length / 3)));
-  t.strictSame(parts.flat().sort(), wholly.sort());
+  t.ok(parts.every((part) => part.length >= Math.floor(complete.length / 3)));
+  t.strictSame(parts.flat().sort(), complete.sort());
   t.end();
 });
 
-test('only the points of a pattern', (t) => {
+test('a pattern restricts the sweep to matching points', (t) => {
   const chosen = strikesAt(points, 'kill', { ...whole, matching: /unlink/ }, new Set());
   t.ok(chosen.length > 0);
-  t.ok(chosen.every((blow) => strikeName(blow).includes('unlink')));
+  t.ok(chosen.every((injection) => strikeName(injection).includes('unlink')));
   t.end();
 });
 
-test('the polls of a slow start are no points, and shift no ordinal', async (t) => {
+test('the polls of a slow start are not injection points and do not shift ordinals', async (t) => {
   const trace = parseTrace(`10 1.0 vfork() = 11
 11 1.1 execve("/usr/bin/systemctl", ["systemctl", "list-jobs", "--full"], 0x1) = 0
 10 1.2 vfork() = 12
@@ -134,7 +134,7 @@ test('the polls of a slow start are no points, and shift no ordinal', async (t) 
 });
 
 test('a missed point is looked up in a new recording, and left out only if that lacks the call', async (t) => {
-  const [blow] = strikesAt(points, 'kill', { ...whole, matching: /unlink 2, unlink \/run/ }, new Set());
+  const [injection] = strikesAt(points, 'kill', { ...whole, matching: /unlink 2, unlink \/run/ }, new Set());
   const retry = (again: typeof points) =>
     strikeWithRetries(
       {
@@ -142,9 +142,9 @@ test('a missed point is looked up in a new recording, and left out only if that 
         strike: async ({ point }) => ({ reached: point.ordinal === 1, outcome: undefined }),
       },
       points,
-      blow,
+      injection,
     );
   t.match(await retry(points.map((point) => ({ ...point, ordinal: 1 }))), { reached: true });
-  t.equal(await retry(points.filter((point) => point !== blow.point)), undefined);
+  t.equal(await retry(points.filter((point) => point !== injection.point)), undefined);
   t.match(await retry(points), { reached: false });
 });

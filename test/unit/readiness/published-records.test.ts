@@ -10,7 +10,7 @@ import { machine } from '../agents/machine';
 
 // Every member of haclient can write node attributes.
 
-/** Returns what sets the value of all attributes of mn2, and gives a deadline for reading them. */
+/** Returns a function that publishes a record in all of mn2's attributes and returns a deadline for reading it. */
 function publisher(t: Test): (record: object) => Deadline {
   let value = '';
   machine(t, { programs: { attrd_updater: () => `name="any" host="mn2" value="${value}"` } });
@@ -32,7 +32,7 @@ const needs: Needs = {
   locales: ['en_US.UTF-8'],
 };
 
-test('needs that name a file or an option in place of a module, locale, unit or program are ignored', async (t) => {
+test('published requirements are ignored if they give a path or an option as a module, locale, unit or program', async (t) => {
   const publish = publisher(t);
   t.strictSame(await readNeeds('mn2', publish(needs)), needs);
   for (const change of [
@@ -45,7 +45,7 @@ test('needs that name a file or an option in place of a module, locale, unit or 
     t.equal(await readNeeds('mn2', publish({ ...needs, ...change })), undefined, JSON.stringify(change));
 });
 
-test('ldd gets no program that another user may have put there', async (t) => {
+test('ldd is not run on a program that another user could have placed', async (t) => {
   const node = machine(t, { files: { '/tmp/program': '' }, programs: { ldd: () => '' } });
   chmodSync('/tmp', 0o1777);
   chmodSync('/tmp/program', 0o755);
@@ -55,7 +55,7 @@ test('ldd gets no program that another user may have put there', async (t) => {
   t.strictSame(node.changes(), ['ldd /bin/true']);
 });
 
-test('so are reports and verdicts with an invalid field', async (t) => {
+test('published reports and verdicts with an invalid field are ignored', async (t) => {
   const publish = publisher(t);
   const scope = { sources: ['/etc/motd'], users: ['alice'], following: [] };
   const report = { at: 1, key: 'k', scope, version: 1, forwarding: {}, digests: {} };

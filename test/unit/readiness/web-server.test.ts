@@ -7,7 +7,7 @@ const lib = '../../../lib';
 const settings = { ip: '10.88.0.100', extraVips: [], directory: '/shared', attachments: [{ path: '/install' }] };
 const xcat = 'Listen 80\n#  13:\nAliasMatch ^/install/(.*)$ "/install/$1"\n';
 
-/** What a passive node with one listing of Apache says against an active node with another, for an image with this pkgdir. */
+/** The findings of a passive node, given each node's Apache listing and an image with this pkgdir. */
 async function faults(t: Test, pkgdir: string, active: string, passive: string): Promise<string[]> {
   const { webNeeds, webFindings } = t.mockRequire(`${lib}/readiness/web-server`, {
     [`${lib}/host/programs/apache`]: { apacheConfiguration: async () => parseApacheListing(active) },
@@ -20,7 +20,7 @@ async function faults(t: Test, pkgdir: string, active: string, passive: string):
   return webFindings(needs, parseApacheListing(passive), settings, 'mn1').map(({ evidence }) => evidence);
 }
 
-test('an alias or link that only the active node has', async (t) => {
+test('an Apache alias or link that only the active node has is reported', async (t) => {
   const local = t.testdir({ repos: { el9: {} }, www: {}, empty: {} });
   const alias = `${xcat}Alias "/repos" ${local}/repos\n`;
   for (const pkgdir of ['/install/el9,/repos/el9', 'http://10.88.0.100/repos/el9/']) {
@@ -51,7 +51,7 @@ test('the web server has to listen at the virtual address', async (t) => {
     t.same(await listening(address), ['the web server would not listen at 10.88.0.100, port 80'], address);
 });
 
-test('a port that only the active node listens on is reported, unless it is not at a virtual address', async (t) => {
+test('a port that only the active node listens on is reported if it is served on a virtual address', async (t) => {
   const restApi = `${xcat}Listen 443 https\n`;
   t.same(await faults(t, '', restApi, xcat), ['the web server would not listen at 10.88.0.100, port 443']);
   t.match(await faults(t, '', restApi, `${xcat}Listen 10.88.0.2:443\n`), [/port 443$/]);
@@ -59,7 +59,7 @@ test('a port that only the active node listens on is reported, unless it is not 
   t.same(await faults(t, '', `${xcat}Listen 127.0.0.1:8080\n`, xcat), []);
 });
 
-test('a blocked port is excused only if it is a further one, and closed on the active node too', async (t) => {
+test('a blocked port is ignored only if it is an additional port that is closed on the active node too', async (t) => {
   const { portsClosedOnBoth } = t.mockRequire(`${lib}/readiness/web-server`, {
     [`${lib}/host/network/service-requests`]: { acceptsConnections: async (_ip: string, port: number) => port === 443 },
   });

@@ -50,6 +50,6 @@ test('a backup of e528c78 is restored', async (t) => {
     ['authority', 'credential', 'saved', '#boot'],
   );
   t.match(read('etc/xcat/site.sqlite'), 'master10.88.0.100');
-  t.equal(read('install/custom/compute.pkglist'), 'of the node', 'what it lacks stays as the node has it');
+  t.equal(read('install/custom/compute.pkglist'), 'of the node', "files that the backup lacks keep the node's version");
   t.notOk(existsSync(join(directory, 'srv/tftp/pxelinux.cfg/cn9')));
 });

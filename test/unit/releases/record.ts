@@ -31,7 +31,13 @@ if (!release) throw new Error('give the name of the release');
 const target = join(sourceTree, 'test', 'unit', 'releases', release);
 mkdirSync(target, { recursive: true });
 
-const asked = { directory: '/shared', ip: '10.0.0.100', nic: 'eth0', hostname: 'xcatmn', attach: 'symlink' } as const;
+const requested = {
+  directory: '/shared',
+  ip: '10.0.0.100',
+  nic: 'eth0',
+  hostname: 'xcatmn',
+  attach: 'symlink',
+} as const;
 const everything = {
   database: 'postgresql',
   netmask: '255.255.255.0',
@@ -48,25 +54,25 @@ const finding = { state: 'todo', plan: [] } as const;
 let registered = '';
 
 function firstNode(): SetupContext {
-  const options = readOptions(asked);
+  const options = readOptions(requested);
   return sampleContext('', {
     options,
-    address: { nic: 'eth0', ip: asked.ip, prefix: 24, label: 'eth0:0' },
+    address: { nic: 'eth0', ip: requested.ip, prefix: 24, label: 'eth0:0' },
     ownAddresses: [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }],
     attachments: attachmentsOf('/shared', standardPaths('sqlite')),
     journal: Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }),
   });
 }
 
-test('the public surface and the registered resources', async () => {
-  const generated = (more: object) => generate({ ...asked, ...more, format: 'cib', fencing: true, templates });
+test('record the public names and the registered resources', async () => {
+  const generated = (more: object) => generate({ ...requested, ...more, format: 'cib', fencing: true, templates });
   registered = await generated({});
   writeFileSync(join(target, 'surface.txt'), `${(await publicSurface()).join('\n')}\n`);
   writeFileSync(join(target, 'resources.xml'), registered);
   writeFileSync(join(target, 'resources-full.xml'), await generated(everything));
 });
 
-test('the files of a node that was set up, and is the management node', async (t) => {
+test('record the files of an active node after its set-up', async (t) => {
   const parameters = registeredParameters(await parseCib(cibText(sectionOf(registered, 'resources')))) ?? {};
   const before: Record<string, string> = { ...ownFiles, ...rootKey, ...sharedFiles };
   const node = machine(t, { files: before, ...software });
@@ -77,16 +83,16 @@ test('the files of a node that was set up, and is the management node', async (t
   await performPlan(checked, context, recordingReporter(), new AbortController().signal);
 
   appendFileSync('/etc/hosts', `${adminsLine}\n`);
-  const well = { code: 0, reason: '' };
-  t.same(await node.run(vip, 'start', parameters['xcat-vip']), well);
-  t.same(await node.run(sharedData, 'start', parameters['xcat-shareddata']), well);
-  t.same(await node.run(services, 'start', parameters['xcat-services']), well);
+  const success = { code: 0, reason: '' };
+  t.same(await node.run(vip, 'start', parameters['xcat-vip']), success);
+  t.same(await node.run(sharedData, 'start', parameters['xcat-shareddata']), success);
+  t.same(await node.run(services, 'start', parameters['xcat-services']), success);
 
   const written = Object.entries(node.files()).filter(([path, text]) => before[path] !== text);
   writeFileSync(join(target, 'files.json'), `${JSON.stringify(Object.fromEntries(written.sort()), null, 2)}\n`);
 });
 
-test('the journal of a set-up that was interrupted after its first change', async (t) => {
+test('record the journal of a set-up that was interrupted after its first change', async (t) => {
   const node = machine(t, { files: { ...ownFiles, ...sharedFiles }, ...software });
   const interrupt = new AbortController();
   const reporter = { ...recordingReporter(), end: () => interrupt.abort() };

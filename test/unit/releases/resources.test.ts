@@ -10,12 +10,18 @@ import { configuredSettings } from '../../../lib/site/facts/settings';
 import { cibText, sectionOf, templates } from '../cluster/sources';
 import { recordOf, releases } from './recorded';
 
-const asked = { directory: '/shared', ip: '10.0.0.100', nic: 'eth0', hostname: 'xcatmn', attach: 'symlink' } as const;
+const requested = {
+  directory: '/shared',
+  ip: '10.0.0.100',
+  nic: 'eth0',
+  hostname: 'xcatmn',
+  attach: 'symlink',
+} as const;
 const samples = {
-  'resources.xml': () => buildModel(asked),
+  'resources.xml': () => buildModel(requested),
   'resources-full.xml': () =>
     buildModel(
-      { ...asked, database: 'postgresql', netmask: '255.255.255.0' },
+      { ...requested, database: 'postgresql', netmask: '255.255.255.0' },
       { filesystem: { device: '/dev/sdb', type: 'xfs', options: 'noatime' }, prefer: 'mn1', ping: ['10.0.0.254'] },
     ),
 };
@@ -28,7 +34,7 @@ for (const release of releases) {
   for (const [file, model] of Object.entries(samples)) {
     test(`${release}, ${file}: the agents accept its parameters, and a new set-up keeps them`, async (t) => {
       const cib = await cibOf(recordOf(release, file));
-      t.match(configuredSettings(cib), { ...asked, database: file === 'resources.xml' ? 'sqlite' : 'postgresql' });
+      t.match(configuredSettings(cib), { ...requested, database: file === 'resources.xml' ? 'sqlite' : 'postgresql' });
       const registered = registeredParameters(cib) ?? {};
       const ours = primitives(cib).filter(({ attributes }) => attributes.provider === 'xcat');
       t.ok(ours.length >= 4);
@@ -39,9 +45,9 @@ for (const release of releases) {
         t.strictSame(parameterProblems(table, given), [], id);
         t.hasProps(table, Object.keys(given), `${id} knows them all`);
       }
-      const carried = reconcile(model(), cib);
-      t.equal(carried.isNew, false);
-      t.has(registeredParameters(await cibOf(render(carried.model, 'cib', templates))), registered);
+      const result = reconcile(model(), cib);
+      t.equal(result.isNew, false);
+      t.has(registeredParameters(await cibOf(render(result.model, 'cib', templates))), registered);
     });
   }
 }

@@ -29,7 +29,7 @@ import { adminsLine, nodeLine, ownFiles, rootKey, sharedFiles, software } from '
 
 type Files = Readonly<Record<string, string>>;
 
-const well = { code: 0, reason: '' };
+const success = { code: 0, reason: '' };
 const journalFile = '/var/lib/xcatha/journal.json';
 const rebooted = { '/proc/sys/kernel/random/boot_id': 'next-boot\n' };
 /** The node's own files when the release started the management node there. */
@@ -39,7 +39,7 @@ function only(files: Files, isWanted: (path: string, text: string) => boolean): 
   return Object.fromEntries(Object.entries(files).filter(([path, text]) => isWanted(path, text)));
 }
 
-/** The node that a release was the management node on, with the disks as it left them. */
+/** Creates an active node with the files that a release left on it. */
 function leftBy(t: Test, written: Files, more: Files = {}): Machine {
   const links = only(written, (_path, text) => text.startsWith('-> '));
   const isBehindLink = (path: string) => Object.keys(links).some((link) => `${path}/`.startsWith(`${link}/`));
@@ -59,7 +59,7 @@ for (const release of releases) {
   const parametersOf = async () =>
     registeredParameters(await parseCib(cibText(sectionOf(recordOf(release, 'resources.xml'), 'resources')))) ?? {};
 
-  test(`${release}: its records are read whole`, async (t) => {
+  test(`${release}: its records are read without loss`, async (t) => {
     leftBy(t, written);
     const deadline = Deadline.in(600_000);
     t.strictSame(await readManifest('/shared', deadline), stored('/shared/.xcatha/manifest.json'));
@@ -98,14 +98,14 @@ for (const release of releases) {
   test(`${release}: a stop undoes its start`, async (t) => {
     const parameters = await parametersOf();
     const node = leftBy(t, written);
-    t.strictSame(await node.run(services, 'stop', parameters['xcat-services']), well);
-    t.strictSame(await node.run(sharedData, 'stop', parameters['xcat-shareddata']), well);
-    t.strictSame(await node.run(vip, 'stop', parameters['xcat-vip']), well);
+    t.strictSame(await node.run(services, 'stop', parameters['xcat-services']), success);
+    t.strictSame(await node.run(sharedData, 'stop', parameters['xcat-shareddata']), success);
+    t.strictSame(await node.run(vip, 'stop', parameters['xcat-vip']), success);
     t.strictSame(ownFilesOf(node), filesBefore);
     t.match(await readOwner('/shared', Deadline.in(600_000)), { node: 'mn1', state: 'released' });
   });
 
-  test(`${release}: so does the cleanup after a crash`, async (t) => {
+  test(`${release}: the cleanup after a crash undoes its start`, async (t) => {
     const node = leftBy(t, written, rebooted);
     t.strictSame(await cleanUpAfterCrash(attachmentsOf('/shared', standardPaths('sqlite')), noLog), []);
     t.strictSame(ownFilesOf(node), filesBefore);
@@ -122,9 +122,9 @@ for (const release of releases) {
       files: { ...ownFiles, ...otherKey, ...sharedFiles, ...shared, ...rebooted },
       ...software,
     });
-    t.strictSame(await node.run(vip, 'start', parameters['xcat-vip']), well);
-    t.strictSame(await node.run(sharedData, 'start', parameters['xcat-shareddata']), well);
-    t.strictSame(await node.run(services, 'start', parameters['xcat-services']), well);
+    t.strictSame(await node.run(vip, 'start', parameters['xcat-vip']), success);
+    t.strictSame(await node.run(sharedData, 'start', parameters['xcat-shareddata']), success);
+    t.strictSame(await node.run(services, 'start', parameters['xcat-services']), success);
     t.has(node.files(), { ...rootKey, '/etc/xcat': '-> /shared/etc/xcat' });
     for (const line of [adminsLine, nodeLine, '10.0.0.100 xcatmn']) t.match(node.files()['/etc/hosts'], line);
     t.ok(node.systemd.running().includes('xcatd'));
@@ -142,7 +142,7 @@ for (const release of releases) {
   });
 }
 
-test('3e3a6b7 skips the address and the host name where the node has them: its later steps are recognised too', async (t) => {
+test('a journal of 3e3a6b7 is recognised by its later steps if the address and host name steps were skipped', async (t) => {
   const journal = JSON.parse(recordOf('3e3a6b7', 'journal-interrupted.json'));
   const memos = {
     attributes: { database: 'sqlite', changed: [] },

@@ -3,7 +3,7 @@ import { recordOf, releases } from './recorded';
 import { publicSurface } from './surface';
 
 /** Failures that cannot happen any more. Their ids must not be given another meaning. */
-const cured = [
+const retired = [
   // The agent now sets the second of two local copies aside by itself.
   'exit-reason path-twice',
 ];
@@ -16,14 +16,14 @@ test('every name that a release has published is still there', async (t) => {
   for (const release of releases) {
     const published = recordOf(release, 'surface.txt').trimEnd().split('\n');
     t.strictSame(
-      published.filter((line) => !today.has(line) && !cured.includes(line)),
+      published.filter((line) => !today.has(line) && !retired.includes(line)),
       [],
       `missing from ${release}`,
     );
   }
   t.strictSame(
-    cured.filter((line) => today.has(line)),
+    retired.filter((line) => today.has(line)),
     [],
-    'no cured id is in use again',
+    'no retired id is reused',
   );
 });

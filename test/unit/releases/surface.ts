@@ -57,7 +57,7 @@ function agentNames(): string[] {
   });
 }
 
-/** exitreasons.test.ts keeps this table equal to the ids in the code. */
+/** exit-reasons.test.ts keeps this table equal to the ids in the code. */
 function exitReasons(): string[] {
   const table = readFileSync(join(sourceTree, 'docs', 'exit-reasons.md'), 'utf8');
   return [...table.matchAll(/^\| `([^`]+)`/gm)].map(([, id]) => `exit-reason ${id}`);

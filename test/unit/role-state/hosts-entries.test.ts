@@ -8,21 +8,21 @@ function without(text: string, nodes: readonly string[] = ['cn1', 'cn2'], origin
   return withoutNodeLines(text, nodes, original.split('\n'));
 }
 
-test('what makehosts added goes, byte for byte', async (t) => {
+test('removing the lines of makehosts restores the file byte for byte', async (t) => {
   t.equal(without(before + made), before);
   t.equal(without(before), before);
   t.equal(without(made, ['cn1', 'cn2'], ''), '');
 });
 
-test('a file without a newline at its end has none again', async (t) => {
+test('a file without a final newline is restored without one', async (t) => {
   const bare = '127.0.0.1 localhost\n10.0.0.1 mn1';
   t.equal(without(`${bare}\n${made}`, ['cn1', 'cn2'], bare), bare);
 });
 
-test('a line that makehosts wrote its own in place of comes back, where it was', async (t) => {
+test('a line that makehosts replaced is restored in its original position', async (t) => {
   const own = '127.0.0.1 localhost\n10.0.0.11 cn1 # by hand\n\n10.0.0.1 mn1\n10.0.0.12\tother\n\n';
   const after = '127.0.0.1 localhost\n10.0.0.11 cn1 cn1.cluster \n\n10.0.0.1 mn1\n10.0.0.12 cn2 cn2.cluster \n\n';
-  t.equal(without(after, ['cn1', 'cn2'], own), own, 'by its name, and by its address');
+  t.equal(without(after, ['cn1', 'cn2'], own), own, 'matched by name or by address');
 });
 
 test("a node's line that was there before, unchanged, stays", async (t) => {
@@ -30,30 +30,30 @@ test("a node's line that was there before, unchanged, stays", async (t) => {
   t.equal(without(before + made, ['cn1', 'cn2'], own), own);
 });
 
-test('what others changed meanwhile stays changed', async (t) => {
+test('unrelated edits made in the meantime are kept', async (t) => {
   const text = `# first\n127.0.0.1 localhost\n\n10.0.0.1 mn1\n10.0.0.9 printer\n${made}`;
   t.equal(without(text), '# first\n127.0.0.1 localhost\n\n10.0.0.1 mn1\n10.0.0.9 printer\n');
   t.equal(without(`127.0.0.1 localhost\n\n${made}`), '127.0.0.1 localhost\n\n', 'mn1 was taken out by hand');
 });
 
-test('comments and names in comments are no node lines', async (t) => {
+test('a node name in a comment does not make a node line', async (t) => {
   const text = `${before}# cn1 is down\n10.0.0.9 printer # beside cn1\n`;
   t.equal(without(text), text);
 });
 
-test('lines of makehosts that name no node, such as those of other interfaces, go too', async (t) => {
+test('makehosts lines that name no node, such as those of other interfaces, are removed too', async (t) => {
   const text = `${before}10.1.0.11 cn1-ib0 cn1-ib0.cluster \n10.0.0.9 printer\n${made}`;
   const ofMakehosts = ['10.1.0.11 cn1-ib0 cn1-ib0.cluster '];
   const left = withoutNodeLines(text, ['cn1', 'cn2'], before.split('\n'), ofMakehosts);
   t.equal(left, `127.0.0.1 localhost\n\n10.0.0.1 mn1\n10.0.0.9 printer\n`);
 });
 
-test('after a crash nobody knows the nodes that came since the start: their lines are known by their form', async (t) => {
+test('after a crash, the lines of unrecorded nodes are recognised by their format', async (t) => {
   const text = `${before}10.0.0.9 printer printer.cluster\n${made}`;
   t.equal(without(text, []), `${before}10.0.0.9 printer printer.cluster\n`);
 });
 
-test('node lines go in any letter case, and after the file was saved with CRLF', async (t) => {
+test('node lines are removed in any letter case, and from a file with CRLF', async (t) => {
   t.equal(without(`${before}10.0.0.11 CN1\n`), before);
   const crlf = (text: string) => text.replaceAll('\n', '\r\n');
   const own = `${before}10.0.0.11 cn1 # by hand\n`;
@@ -61,7 +61,7 @@ test('node lines go in any letter case, and after the file was saved with CRLF',
   t.equal(withoutNodeLines(now, ['cn1', 'cn2'], own.split('\n'), ['10.1.0.12 cn2-ib']), crlf(own));
 });
 
-test('a line that was taken out comes back in its place; one that was deleted does not', async (t) => {
+test('a hidden line is restored in its position, but a deleted line is not', async (t) => {
   const [hidden = '', deleted = ''] = made.split('\n');
   const own = `10.0.0.9 printer\n\n${hidden}\n${deleted}\n10.0.0.1 mn1\n`.split('\n');
   const left = (text: string) => withoutNodeLines(text, ['cn1', 'cn2'], own, [], { hidden: [hidden] });
@@ -70,8 +70,8 @@ test('a line that was taken out comes back in its place; one that was deleted do
   t.equal(left('10.0.0.1 mn1\n10.0.0.9 printer\n'), `10.0.0.1 mn1\n10.0.0.9 printer\n${hidden}\n`, 'sorted');
 });
 
-// Work that grows with the square of the lines would take half an hour, which is beyond the limit of a test file.
-test("300,000 lines of nodes come back before as many of the site's own", async (t) => {
+// A quadratic algorithm would take half an hour, which exceeds the timeout of a test file.
+test('300,000 node lines are restored ahead of as many hand-written lines', async (t) => {
   const numbers = Array.from({ length: 300_000 }, (_, index) => index);
   const ofNodes = numbers.map((number) => `10.0.0.11 n${number} n${number}.cluster \n`).join('');
   const own = numbers.map((number) => `10.0.0.9 desk${number}\n`).join('');

@@ -28,7 +28,7 @@ ff02::1 ip6-allnodes
 10.0.0.12 cn2
 `;
 
-test('what is of the role is saved; the host itself and what every host has is not', async (t) => {
+test("hosts entries are saved, except for the host's own and the standard loopback and multicast ones", async (t) => {
   t.strictSame(linesToSave(hosts, own), [
     '10.0.0.2 mn2',
     '10.5.0.1 mn1-ib',
@@ -38,11 +38,11 @@ test('what is of the role is saved; the host itself and what every host has is n
   ]);
 });
 
-test('a name that no name server takes stays where it is', async (t) => {
+test('a name that is invalid in DNS is not saved', async (t) => {
   const odd = '10.0.0.80 my_printer\n10.0.0.81 drucker-b\u00fcro\n10.0.0.82 -x\n10.0.0.83 good\n';
   t.strictSame(linesToSave(odd, own), ['10.0.0.83 good']);
   const poisoned = ['10.0.0.80 my_printer', '10.0.0.83 good'];
-  t.strictSame(linesToAdd('', poisoned, own), ['10.0.0.83 good'], 'nor does it come out of older roleState');
+  t.strictSame(linesToAdd('', poisoned, own), ['10.0.0.83 good'], 'it is also not restored from older saved state');
 });
 
 const saved = [
@@ -53,7 +53,7 @@ const saved = [
 ];
 const here = '127.0.0.1 localhost\n10.0.0.2 mn2\n10.0.0.9 printer\n';
 
-test('what is missing is added; names that are there stay what they are', async (t) => {
+test('missing names are added, and existing names keep their addresses', async (t) => {
   t.strictSame(linesToAdd(here, saved, others), [
     '10.0.0.77 storage1 storage1.cluster # rack 3',
     '10.0.0.12 cn2',
@@ -61,16 +61,16 @@ test('what is missing is added; names that are there stay what they are', async 
   ]);
 });
 
-test('the other host is never told its own name, even when it does not know it', async (t) => {
+test("saved entries for a host's own names are never added, even if its file lacks them", async (t) => {
   t.strictSame(linesToAdd('', ['10.0.0.2 mn2', '10.9.9.9 xcatmn'], others), []);
 });
 
-test('saved twice is the same as saved once', async (t) => {
+test('adding the saved entries is idempotent', async (t) => {
   const brought = linesToAdd(here, saved, others);
   t.strictSame(linesToAdd(`${brought.join('\n')}\n${here}`, saved, others), []);
 });
 
-test('half an entry and a comment are no lines', async (t) => {
+test('an incomplete entry or a comment is not parsed as an entry', async (t) => {
   t.strictSame(['10.0.0.1', '# 10.0.0.1 a', '', '  '].map(parseHostsLine), [
     undefined,
     undefined,

@@ -15,15 +15,15 @@ function context(overrides: { retries?: number; retryDelayMs?: number; ms?: numb
   return { log, retries, retryDelayMs, deadline: Deadline.in(ms) };
 }
 
-test('a service that comes up at the third try has passed', async (t) => {
-  const around = context();
+test('a service that starts at the third attempt passes', async (t) => {
+  const retryContext = context();
   let tries = 0;
   const work = async () => {
     if (++tries < 3) throw new Error('not yet');
-    t.equal(retryUnderWay(), 'start named: try 2 of 5 failed: not yet', 'the status can tell it');
+    t.equal(retryUnderWay(), 'start named: try 2 of 5 failed: not yet', 'the retry is visible to status');
   };
-  await runWithRetries('start named', work, around);
-  t.strictSame(around.log.lines, [
+  await runWithRetries('start named', work, retryContext);
+  t.strictSame(retryContext.log.lines, [
     'warning: start named: try 1 of 5 failed: not yet',
     'warning: start named: try 2 of 5 failed: not yet',
     'info: start named [Passed]',
@@ -31,34 +31,34 @@ test('a service that comes up at the third try has passed', async (t) => {
   t.equal(retryUnderWay(), undefined);
 });
 
-test('after the last try it has failed, with what that try said', async (t) => {
+test("after the last attempt, a start fails with that attempt's error", async (t) => {
   for (const retries of [1, 3, 0]) {
-    const around = context({ retries });
+    const retryContext = context({ retries });
     let tries = 0;
     const work = async () => {
       throw new Error(`broken ${++tries}`);
     };
     const expected = Math.max(1, retries);
-    await t.rejects(runWithRetries('start named', work, around), { message: `broken ${expected}` });
-    t.equal(around.log.lines.at(-1), `error: start named [Failed]: broken ${expected}`);
+    await t.rejects(runWithRetries('start named', work, retryContext), { message: `broken ${expected}` });
+    t.equal(retryContext.log.lines.at(-1), `error: start named [Failed]: broken ${expected}`);
     t.equal(tries, expected);
   }
 });
 
-test('no try is begun that there is no time for', async (t) => {
+test('no retry is attempted if the deadline leaves no time for it', async (t) => {
   const clock = fakeClock(t);
-  const around = context({ retryDelayMs: 5000, ms: 1000 });
+  const retryContext = context({ retryDelayMs: 5000, ms: 1000 });
   let tries = 0;
   const work = async () => {
     tries++;
     throw new Error('broken');
   };
-  await t.rejects(runWithRetries('start named', work, around));
+  await t.rejects(runWithRetries('start named', work, retryContext));
   t.equal(tries, 1);
-  t.equal(clock.now(), 0, 'nor does it wait for one');
+  t.equal(clock.now(), 0, 'the retry delay is skipped');
 });
 
-test('which services are asked for', async (t) => {
+test('the services and except parameters select the services and are validated', async (t) => {
   const read = (services: string, except = '') => {
     const words = (text: string) => text.split(' ').filter(Boolean);
     const { names, areRequired } = requestedServices({ services: words(services), except: words(except) });
@@ -66,13 +66,13 @@ test('which services are asked for', async (t) => {
   };
   t.equal(read(''), `what there is of ${serviceNames.join(' ')}`);
   t.equal(read('named http'), 'all of xcatd named http', 'xcatd is always one of them');
-  t.equal(read('dhcpd'), 'all of xcatd dhcpd tftp', 'tftp goes with dhcpd');
+  t.equal(read('dhcpd'), 'all of xcatd dhcpd tftp', 'dhcpd implies tftp');
   t.equal(read('dhcpd', 'tftp'), 'all of xcatd dhcpd');
   t.equal(read('', 'network'), 'what there is of xcatd conserver goconserver');
   const rest = read('', 'xcatd consoles ntp');
   t.match(rest, /^what there is of named dhcpd http nfs\b/);
   t.notMatch(rest, /xcatd|conserver|ntp/);
-  t.equal(read('named http conserver', 'network'), 'all of xcatd conserver', 'also of those that are named');
+  t.equal(read('named http conserver', 'network'), 'all of xcatd conserver', 'except also applies to listed services');
   t.equal(read('named http conserver', 'xcatd consoles'), 'all of named http');
   t.equal(read('xcatd', 'xcatd consoles'), 'all of ');
   for (const text of ['', 'xcatd', 'xcatd,named dhcpd']) t.equal(servicesProblem(text), undefined, text);
@@ -82,14 +82,14 @@ test('which services are asked for', async (t) => {
   t.match(exceptProblem('frobd'), /unknown service "frobd"; there are xcatd, named.*network, consoles/);
 });
 
-test('lists of single services', async (t) => {
+test('a service list accepts only known names', async (t) => {
   for (const text of ['', 'xcatd', 'xcatd,named dhcpd', serviceNames.join(' ')])
     t.equal(serviceListProblem(text), undefined);
   t.match(serviceListProblem('xcatd,frobd'), /unknown service "frobd"; there are xcatd, named/);
   t.match(serviceListProblem('Named'), /"Named"/);
 });
 
-test('each service that is described is entered in lib/services/catalogue.ts', async (t) => {
+test('every defined service is listed in lib/services/catalogue.ts', async (t) => {
   const folder = join(sourceTree, 'lib/services');
   const texts = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
@@ -101,7 +101,7 @@ test('each service that is described is entered in lib/services/catalogue.ts', a
   t.equal(described.length, serviceNames.length);
 });
 
-test('where data is on the shared directory', async (t) => {
+test('attached paths and records map to their locations in the shared directory', async (t) => {
   t.strictSame(attachmentsOf('/shared', ['/install', '/etc/xcat/']), [
     { path: '/install', source: '/shared/install' },
     { path: '/etc/xcat', source: '/shared/etc/xcat' },

@@ -17,7 +17,7 @@ test("the rules cover the ports of the host's sshd, on each virtual address", as
   ]);
 });
 
-test('an address that sshd is kept from stays closed', async (t) => {
+test('a virtual address that sshd does not listen on gets no rule', async (t) => {
   t.strictSame(taken(['10.0.0.100', 'fd00::100', '10.1.0.100'], '10.0.0.1:22', '10.1.0.100:22'), [
     '10.1.0.100 22 127.0.0.1:10922',
   ]);

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { ownIncludes } from '../../../lib/services/web-configuration';
 
-test("of Apache's includes, only the site's are listed", async (t) => {
+test("only the site's own Apache includes are listed", async (t) => {
   const top = t.testdir({
     available: { 'site.conf': '', 'charset.conf': '' },
     'site.conf': t.fixture('symlink', 'available/site.conf'),

@@ -37,7 +37,7 @@ function group(vip: Record<string, string> = { nic: 'eth0' }, data: Record<strin
 const recorded = (release: string, name: string) =>
   readFileSync(join(sourceTree, 'test/unit/releases', release, name), 'utf8');
 
-test('without an earlier set-up nothing is taken, not even the interface', async (t) => {
+test('without an earlier set-up no option is inferred, not even the interface', async (t) => {
   t.strictSame(completeOptionsFrom({ ip: usual.ip }, { cib: await cibWith(), held }), {
     texts: { ip: usual.ip },
     taken: [],
@@ -55,7 +55,7 @@ test("a first set-up takes the engine from cfgloc, but a given engine and that o
   t.same(completeOptionsFrom(usual, { ...first, cfgloc: parseCfgloc('DB2:xcatdb|a|b') }).taken, []);
 });
 
-test('a registered group gives its options, and given ones win', async (t) => {
+test('options are taken from a registered group, and explicit options override them', async (t) => {
   const cib = await cibWith(group({ nic: 'eth0', hostname: 'xcatmn', cidr_netmask: '32' }, { database: 'mariadb' }));
   t.same(completeOptionsFrom({}, { cib, held }).taken.map(takenText), [
     "taken from the cluster's configuration: --shared-directory /shared --nic eth0 --vip 10.0.0.100 --hostname xcatmn --netmask 32 --database mariadb",
@@ -64,7 +64,7 @@ test('a registered group gives its options, and given ones win', async (t) => {
     database: 'sqlite',
     hostname: 'other',
   });
-  t.same(completeOptionsFrom(usual, { cib: await cibWith(group()), held }).taken, [], 'defaults are not worth a line');
+  t.same(completeOptionsFrom(usual, { cib: await cibWith(group()), held }).taken, [], 'defaults are not listed');
 });
 
 test('a host whose interface has another name uses its own', async (t) => {
@@ -77,7 +77,7 @@ test('a host whose interface has another name uses its own', async (t) => {
   }
 });
 
-test('what each release has registered and stored is enough', async (t) => {
+test("options can be recovered from each release's journal, node record and resources", async (t) => {
   for (const release of ['3e3a6b7', '4ca9e03']) {
     const files = JSON.parse(recorded(release, 'files.json'));
     const expected = { ...usual, hostname: 'xcatmn' };
@@ -119,7 +119,7 @@ test('the second node gets the options that release e528c78 has left, and shows 
   );
 });
 
-test('fencing stays as the cluster has it', async (t) => {
+test('--no-fencing is inferred from the registered cluster, not from the last run', async (t) => {
   const last = readOptions({ ...usual, fencing: false });
   t.equal(readOptions(completeOptionsFrom({}, { cib: await cibWith(group()), last, held }).texts).fencing, true);
   const off = '<cluster_property_set id="o"><nvpair name="stonith-enabled" value="false"/></cluster_property_set>';
@@ -140,7 +140,7 @@ test('fencing devices without the arbiter are named again, unless they have been
   t.strictSame(completeOptionsFrom({}, { cib, last, held }).texts, usual);
 });
 
-test('an interrupted run continues with all of its options, but asks again', async (t) => {
+test('an interrupted run continues with its options, but asks for confirmation again', async (t) => {
   const begun = { ...usual, shares: ['/srv/a'], ping: '10.0.0.253,10.0.0.254', fences, checksum: true };
   const interrupted = readOptions({ ...begun, yes: true, json: true, databasePasswordFile: '/nonexistent' });
   const cib = await cibWith(group({ hostname: 'xcatmn' }));

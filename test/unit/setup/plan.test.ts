@@ -35,7 +35,7 @@ test('the data is copied first, the copy is changed, and DNS and DHCP are stoppe
   );
 });
 
-test('a removal goes backwards; the data set is left last', async (t) => {
+test('a removal reverses the set-up, and leaves the data set as its last step', async (t) => {
   t.same(
     removalPlan.map(({ id }) => id),
     [
@@ -55,7 +55,7 @@ test('a removal goes backwards; the data set is left last', async (t) => {
   );
 });
 
-test('every step that changes something can take it back, works on the copy alone, or corrects the running pair', async (t) => {
+test('every step that changes something has an undo, changes only the copy, or corrects the running pair', async (t) => {
   const without = plan.filter((step) => step.run && !step.undo).map((step) => step.id);
   t.same(without, [
     'database',
@@ -69,7 +69,7 @@ test('every step that changes something can take it back, works on the copy alon
   ]);
 });
 
-test('only the first node plays the management node, and only until it is deactivated', async (t) => {
+test('only the first node is activated during the set-up, and only until the deactivate step', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const journal = Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }, undefined, path);
   t.equal(needsActivation(sampleContext(path, { journal })), true);
@@ -116,7 +116,7 @@ test('on a node that joins, no step of the activation has anything to do', async
   }
 });
 
-test('of a move of the tables that was killed, cfgloc says how far it came', async (t) => {
+test('after an interrupted table migration, cfgloc determines what remains to be done', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const journal = Journal.begin({ options, mode: 'create', node: 'mn1', set: 'set-1' }, undefined, path);
   const step = plan.find(({ id }) => id === 'database');

@@ -6,7 +6,7 @@ import { maskWarning, vipPlacementProblem } from '../../../lib/site/rules/admiss
 import { printed, recordingLog } from '../support';
 import { options } from './samples';
 
-test('templates that are not there are refused with all the rest', async (t) => {
+test('missing templates are reported together with the other preflight problems', async (t) => {
   const wrong = { ...options, nic: 'absent0', directory: '/nonexistent', templates: '/nonexistent/templates' };
   const error = await preflight(wrong, undefined, recordingLog(), () => {}).catch((problem: unknown) => problem);
   if (!(error instanceof Refusal)) throw error;
@@ -25,12 +25,12 @@ const held: readonly HeldAddress[] = [
   { nic: 'eth1', ip: '192.168.1.1', prefix: 24, label: 'eth1' },
 ];
 
-test('an address within the network of its interface has a place', async (t) => {
+test("an address within its interface's network is accepted", async (t) => {
   t.equal(printed(vipPlacementProblem)('10.0.0.100', 'eth0', undefined, held), undefined);
   t.equal(printed(vipPlacementProblem)('10.0.0.100', 'eth0', '255.255.255.0', held), undefined);
 });
 
-test('an address outside every network of the interface has none, with the networks named', async (t) => {
+test("an address outside its interface's networks is refused, and the networks are listed", async (t) => {
   t.match(
     printed(vipPlacementProblem)('192.168.1.100', 'eth0', undefined, held),
     /outside every network of eth0 \(it has 10\.0\.0\.1\/24\)/,
@@ -42,7 +42,7 @@ test('an address outside every network of the interface has none, with the netwo
   t.match(printed(vipPlacementProblem)('10.0.0.100', 'eth0', '30', held), /outside every network/);
 });
 
-test('the first and the last address of a network are no host', async (t) => {
+test('network and broadcast addresses are refused as the virtual address', async (t) => {
   t.match(
     printed(vipPlacementProblem)('10.0.0.0', 'eth0', undefined, held),
     /network itself \(\/24\): give another --vip/,
@@ -50,11 +50,11 @@ test('the first and the last address of a network are no host', async (t) => {
   t.match(printed(vipPlacementProblem)('10.0.0.255', 'eth0', undefined, held), /broadcast address/);
 });
 
-test("the node's own address is not taken for the virtual one", async (t) => {
+test("the node's own address is refused as the virtual address", async (t) => {
   t.match(printed(vipPlacementProblem)('10.0.0.1', 'eth0', undefined, held), /only address in its network/);
 });
 
-test('an address that the node has already must be in the right place', async (t) => {
+test('a virtual address that is already configured must have the right interface and prefix', async (t) => {
   const vip = (nic: string, prefix: number): HeldAddress => ({ nic, ip: '10.0.0.100', prefix, label: undefined });
   t.equal(printed(vipPlacementProblem)('10.0.0.100', 'eth0', undefined, [...held, vip('eth0', 24)]), undefined);
   t.match(
@@ -64,7 +64,7 @@ test('an address that the node has already must be in the right place', async (t
   t.match(printed(vipPlacementProblem)('10.0.0.100', 'eth0', undefined, [...held, vip('eth1', 24)]), /on eth1 already/);
 });
 
-test('the mask of the network, or of the address alone, is nothing to wonder at', async (t) => {
+test("a netmask gets a warning unless it is the network's or /32", async (t) => {
   const vip = (prefix: number): HeldAddress => ({ nic: 'eth0', ip: '10.0.0.100', prefix, label: undefined });
   t.equal(printed(vipPlacementProblem)('10.0.0.100', 'eth0', '32', held), undefined);
   t.match(printed(vipPlacementProblem)('10.0.1.100', 'eth0', '32', held), /outside every network/);

@@ -15,7 +15,7 @@ function problemsOf(texts: OptionTexts): readonly string[] {
   }
 }
 
-test('what is left out stays open, and a directory has one spelling', async (t) => {
+test('options are parsed and normalised, and omitted ones without a default stay unset', async (t) => {
   t.same(readOptions(good), { directory: '/shared', nic: 'eth0', ip: '10.0.0.100', database: 'sqlite', fencing: true });
   t.same(readOptions({ ...good, nodes: 'mn1, mn2' }).nodes, ['mn1', 'mn2']);
   t.equal(readOptions({ ...good, fencing: false }).fencing, false);
@@ -28,14 +28,14 @@ test('what is left out stays open, and a directory has one spelling', async (t) 
   }
 });
 
-test('a database may be called as people call it', async (t) => {
+test('common spellings of database names are accepted', async (t) => {
   for (const word of ['mysql', 'MySQL', 'mariadb', 'MariaDB'])
     t.equal(readOptions({ ...good, database: word }).database, 'mariadb', word);
   for (const word of ['postgresql', 'postgres', 'Pg'])
     t.equal(readOptions({ ...good, database: word }).database, 'postgresql', word);
 });
 
-test('each bad text is told in one sentence that names the option', async (t) => {
+test('each invalid value is reported in one sentence that names the option', async (t) => {
   const cases: readonly (readonly [OptionTexts, string])[] = [
     [{ ...good, directory: 'shared' }, '--shared-directory "shared" must be an absolute path'],
     [{ ...good, directory: '/' }, '--shared-directory "/" must not be the root directory'],
@@ -84,7 +84,7 @@ test('each bad text is told in one sentence that names the option', async (t) =>
   for (const [texts, problem] of cases) t.same(problemsOf(texts), [problem]);
 });
 
-test('what crm, pcs or the network would take for something else is refused', async (t) => {
+test('values that crm, pcs or the network would misinterpret are refused', async (t) => {
   for (const directory of ['/shared/donn\u00e9es', '/shared/a<b', "/shared/a'b", '/shared/a$b', '/shared/a&b']) {
     t.match(problemsOf({ ...good, directory }), [/^--shared-directory .* must be printable ASCII/], directory);
   }
@@ -93,16 +93,16 @@ test('what crm, pcs or the network would take for something else is refused', as
   t.match(problemsOf({ ...good, ping: '10.0.0.1,10.0.0.100' }), [/^--ping .* must not name the virtual address/]);
 });
 
-test('all that is wrong is told at once; control characters do not reach the terminal', async (t) => {
+test('all problems are reported at once, with control characters masked', async (t) => {
   t.equal(problemsOf({}).length, 3);
   t.same(problemsOf({ ...good, nic: 'e\x1b[31m' }), ['--nic "e?[31m" must be the name of a network interface']);
 });
 
-test('a run is continued with the options that decide what is done to the node', async (t) => {
-  const essence = (texts: OptionTexts) => optionsKey(readOptions({ ...good, ...texts }));
-  t.equal(essence({}), '-p /shared -i eth0 -v 10.0.0.100 -t sqlite');
-  t.equal(essence({}), essence({ fencing: false, after: 'fs' }));
-  t.not(essence({}), essence({ ip: '10.0.0.101' }));
-  t.not(essence({}), essence({ hostname: 'other' }));
-  t.match(essence({ attach: 'bind' }), / --attach bind$/);
+test('the key for resuming a run covers only the options that affect the node', async (t) => {
+  const keyOf = (texts: OptionTexts) => optionsKey(readOptions({ ...good, ...texts }));
+  t.equal(keyOf({}), '-p /shared -i eth0 -v 10.0.0.100 -t sqlite');
+  t.equal(keyOf({}), keyOf({ fencing: false, after: 'fs' }));
+  t.not(keyOf({}), keyOf({ ip: '10.0.0.101' }));
+  t.not(keyOf({}), keyOf({ hostname: 'other' }));
+  t.match(keyOf({ attach: 'bind' }), / --attach bind$/);
 });

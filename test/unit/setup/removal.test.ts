@@ -17,7 +17,7 @@ const here: RemovalState = {
   lastOwner: 'mn1',
 };
 
-test('a removal begins where the management node runs, or ran last', async (t) => {
+test('a removal must begin on the node that is active or was active last', async (t) => {
   t.equal(printed(removalProblem)(here), undefined);
   t.equal(printed(removalProblem)({ ...here, active: undefined }), undefined);
   t.match(printed(removalProblem)({ ...here, active: 'mn2' }), /^the management node runs on mn2: begin there/);
@@ -27,17 +27,17 @@ test('a removal begins where the management node runs, or ran last', async (t) =
   );
 });
 
-test('on the other node, when the first one has taken the data home', async (t) => {
+test('a removal is allowed on the other node once the first has copied the data back', async (t) => {
   const left = { ...here, registered: false, active: undefined };
   t.equal(printed(removalProblem)({ ...left, found: undefined, lastOwner: undefined }), undefined);
   t.equal(printed(removalProblem)({ ...left, lastOwner: 'mn2' }), undefined);
 });
 
-test('the shared directory is not mounted, or another one is', async (t) => {
+test('a removal is refused if the shared directory is not mounted or holds another data set', async (t) => {
   const nobody = printed(removalProblem)({ ...here, found: undefined, active: undefined, lastOwner: undefined });
   t.match(nobody, /^\/shared\/xcat holds no data set, and that of this node, set-1, should be there/);
   t.match(nobody, /where the cluster mounts it, start the management node here \(.*\), else mount it/);
-  // A disk that two nodes have mounted is destroyed.
+  // Mounting the disk on both nodes would corrupt it.
   t.match(
     printed(removalProblem)({ ...here, found: undefined, active: 'mn2' }),
     /^the management node runs on mn2: begin there/,
@@ -45,7 +45,7 @@ test('the shared directory is not mounted, or another one is', async (t) => {
   t.match(printed(removalProblem)({ ...here, found: 'set-2' }), /holds data set set-2, this node belongs to set-1/);
 });
 
-test('a removal that was killed after the cluster had forgotten the group needs the data still', async (t) => {
+test('a removal interrupted after unregistering the group still needs the shared data', async (t) => {
   const killed = { ...here, registered: false, active: undefined, copyingBack: true };
   t.match(
     printed(removalProblem)({ ...killed, found: undefined, lastOwner: undefined }),
@@ -75,28 +75,32 @@ test('the passive node is told to mount missing storage only if the peer does no
   t.same([finding.state, finding.warnings], ['unneeded', undefined]);
 });
 
-test('nobody was the management node yet', async (t) => {
+test('a removal is refused if no node has been active yet', async (t) => {
   t.match(
     printed(removalProblem)({ ...here, active: undefined, lastOwner: undefined }),
     /^nothing in \/shared\/xcat says which node/,
   );
 });
 
-test('another set has taken the place of this one', async (t) => {
+test('a node whose data set was replaced can be removed only if its own set is no longer in use', async (t) => {
   const back = { ...here, found: 'set-2' };
   const cases: readonly (readonly [string, Partial<RemovalState>, boolean])[] = [
-    ['this one runs here still', {}, false],
-    ['the management node runs elsewhere on the other one', { active: 'mn2', lastOwner: 'mn2' }, true],
-    ['it runs elsewhere, on what is not said', { active: 'mn2' }, false],
-    ['it runs nowhere', { active: undefined }, false],
-    ['it runs nowhere, this one was taken home', { active: undefined, copiedBack: 'set-1' }, true],
-    ['one before this one was taken home', { active: undefined, copiedBack: 'set-0' }, false],
+    ['the old set still runs here', {}, false],
+    ['the new set runs on the other node', { active: 'mn2', lastOwner: 'mn2' }, true],
+    ['the group runs on the other node, with an unknown set', { active: 'mn2' }, false],
+    ['the group is stopped', { active: undefined }, false],
+    ['the group is stopped, and the old set was copied back', { active: undefined, copiedBack: 'set-1' }, true],
+    ['only an even earlier set was copied back', { active: undefined, copiedBack: 'set-0' }, false],
     ['there is no group', { active: undefined, registered: false }, true],
-    ['this one is being copied back', { active: undefined, registered: false, copyingBack: true }, false],
+    ['the old set is being copied back', { active: undefined, registered: false, copyingBack: true }, false],
   ];
   for (const [name, change, replaced] of cases) {
     t.equal(isReplaced({ ...back, ...change }), replaced, name);
-    t.equal(printed(removalProblem)({ ...back, ...change }) === undefined, replaced, `${name}: it may leave`);
+    t.equal(
+      printed(removalProblem)({ ...back, ...change }) === undefined,
+      replaced,
+      `${name}: whether removal is allowed`,
+    );
   }
   t.notOk(isReplaced(here), 'the same set');
 });

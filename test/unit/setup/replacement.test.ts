@@ -36,7 +36,7 @@ test('a probe that found a resource not installed keeps the node from taking ove
   t.equal(await finding(probe('xcat-vip', 7) + probe('xcat-db', 5, 10_000) + probe('other', 5)), undefined);
 });
 
-test("a former node's device, levels and constraints go, and nothing that another node or resource needs", async (t) => {
+test("a former node's fence device, levels and constraints are removed, unless another node or resource needs them", async (t) => {
   const constraints = [
     '<rsc_location id="kept-off" rsc="fence-mn2" node="mn2"/>',
     '<rsc_location id="prefers" rsc="g-xcat" node="mn2"/>',
@@ -67,5 +67,9 @@ test('a node that corosync no longer lists has left, unless it is up or awaits f
     unlistedNodes({ situation: { nodes: [{ name: 'mn1' }, { name: 'mn2', ...state }] } } as never, text);
   t.same(unlisted({}), ['mn2']);
   t.same([unlisted({ isMember: true }), unlisted({ unclean: true })], [[], []]);
-  t.same([unlisted({}, ''), unlisted({}, conf('ring0_addr: mn1'))], [[], []], 'nor where corosync has no names');
+  t.same(
+    [unlisted({}, ''), unlisted({}, conf('ring0_addr: mn1'))],
+    [[], []],
+    'no node counts as having left if corosync.conf has no names',
+  );
 });

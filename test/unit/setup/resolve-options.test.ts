@@ -7,7 +7,7 @@ import type { SetupOptions } from '../../../lib/site/options';
 import { printed } from '../support';
 import { options, record } from './samples';
 
-test('what a later node leaves out is what the first one was told', async (t) => {
+test('a later node inherits omitted options from the first node', async (t) => {
   const first = { ...record, attach: 'bind' as const, after: 'fs', nodes: ['mn1', 'mn2'] };
   t.same(resolveOptions(options, [first]), {
     directory: '/shared',
@@ -21,14 +21,14 @@ test('what a later node leaves out is what the first one was told', async (t) =>
   t.same(printed(disagreements)(resolveOptions(options, [first]), 24, [first]), []);
 });
 
-test('new data is attached by bind mounts; a set that has links goes on with them', async (t) => {
+test('a new data set uses bind mounts, and an existing one keeps its symbolic links', async (t) => {
   const given = { ...options, hostname: 'xcatmn' };
   t.equal(resolveOptions(given, []).attach, 'bind');
   t.equal(resolveOptions(given, [record]).attach, 'symlink');
   t.equal(resolveOptions({ ...given, attach: 'symlink' }, []).attach, 'symlink');
 });
 
-test('what the nodes were told differently is named with both values', async (t) => {
+test('an option that differs between nodes is reported with both values', async (t) => {
   const other = { ...options, ip: '10.88.0.101', hostname: 'othermn' };
   t.same(printed(disagreements)(resolveOptions(other, [record]), 24, [record]), [
     '--vip is 10.88.0.101 here and was 10.88.0.100 on mn1: give the same on all nodes; to change it, run xcatha-setup on the active node with --change-address',
@@ -40,7 +40,7 @@ test('what the nodes were told differently is named with both values', async (t)
   ]);
 });
 
-test('what both others were told differently is said once', async (t) => {
+test('an option that differs from two other nodes is reported once', async (t) => {
   const other = { ...record, node: 'mn2' };
   t.equal(
     printed(disagreements)(resolveOptions({ ...options, ip: '10.88.0.101' }, [record, other]), 24, [record, other])
@@ -49,7 +49,7 @@ test('what both others were told differently is said once', async (t) => {
   );
 });
 
-test('the shared directory stands in the same place on all nodes, and the prefix is one', async (t) => {
+test('the shared directory and the prefix length must be the same on all nodes', async (t) => {
   const elsewhere = { ...options, directory: '/mnt/shared' };
   t.same(printed(disagreements)(resolveOptions(elsewhere, [record]), 16, [record]), [
     '--shared-directory is /mnt/shared here and was /shared on mn1: give the same on all nodes; to change it, first run xcatha-setup remove on each node that is set up',

@@ -6,7 +6,7 @@ import { OwnerLease } from '../../../lib/steps/owner-lease';
 import type { SetupContext } from '../../../lib/steps/step';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 
-/** What an administrator asked for. */
+/** Sample set-up options. */
 export const options: SetupOptions = {
   directory: '/shared',
   nic: 'eth0',
@@ -15,7 +15,7 @@ export const options: SetupOptions = {
   fencing: true,
 };
 
-/** The record of a node that was asked for the same. */
+/** The record of a node that was set up with these options. */
 export const record: NodeRecord = {
   node: 'mn1',
   set: 'set-1',
@@ -84,7 +84,7 @@ export function sampleContext(journalPath: string, changes: Partial<SetupContext
   };
 }
 
-/** A reporter that keeps what it is told. */
+/** A reporter that records its calls. */
 export function recordingReporter(): Reporter & { readonly said: string[] } {
   const said: string[] = [];
   return {

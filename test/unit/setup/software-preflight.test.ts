@@ -39,7 +39,7 @@ test('a missing driver is refused on the first node, on a joining one and in a r
   t.same(await problems({ database: 'sqlite' }, null), []);
 });
 
-test('a node with the drivers lacks nothing', async (t) => {
+test('a node with the database drivers passes the software preflight', async (t) => {
   const problems = node(t, ['DBD::Pg', 'DBD::mysql']);
   for (const database of ['postgresql', 'mariadb'] as const) t.same(await problems({ database }, null), []);
 });
@@ -67,7 +67,7 @@ test('one refusal names every package that this run needs', async (t) => {
   ]);
 });
 
-test("the drivers' packages on Enterprise Linux and SLES", async (t) => {
+test('the database drivers have the right package names on Enterprise Linux and SLES', async (t) => {
   const on = (id: string) =>
     (['postgresql', 'mariadb'] as const).map((engine) =>
       packageName(driverTool(engine, undefined).from, distributionOf({ id, like: [], version: '' })),

@@ -21,8 +21,8 @@ import { compiledProgram, failureFrom, recordingLog } from '../support';
 const me = claimant('mn1');
 const other: OwnerRecord = { node: 'mn2', boot: 'another boot', claim: 'c', state: 'held' };
 
-/** A shared directory, owned or not, and what can be done there in the name of mn1. */
-function scene(t: Test, record?: unknown) {
+/** Creates a shared directory with an optional owner record, and helpers that act on it as mn1. */
+function fixture(t: Test, record?: unknown) {
   const directory = t.testdir({ shared: { '.xcatha': {} }, state: {} });
   process.env.HA_RSCTMP = join(directory, 'state');
   setSelfCommand(compiledProgram);
@@ -45,78 +45,78 @@ function scene(t: Test, record?: unknown) {
 }
 
 test('data without an owner is taken at once, and the record names node and boot', async (t) => {
-  const { take, read } = scene(t);
+  const { take, read } = fixture(t);
   await take(60_000);
   t.match(read(), { node: 'mn1', boot: me.boot, state: 'held' });
 });
 
-test('taken at once too: released by another node, held by this node in an earlier life, not readable', async (t) => {
+test('data is taken at once if its record is released, from an earlier boot of this node, or invalid', async (t) => {
   const earlier = { ...other, node: 'mn1' };
   for (const record of [{ ...other, state: 'released' }, earlier, '{"claim":"c"}']) {
-    const { take, read } = scene(t, record);
+    const { take, read } = fixture(t, record);
     await take(60_000);
     t.match(read(), { node: 'mn1', boot: me.boot, state: 'held' }, JSON.stringify(record));
   }
 });
 
-test("taken after the owner has been silent for its timeout, by this node's own clock", async (t) => {
-  const { take, read, log, clock } = scene(t, other);
+test("data is taken once the owner's heartbeat is unchanged for owner_timeout, by the local clock", async (t) => {
+  const { take, read, log, clock } = fixture(t, other);
   await take(800);
   t.equal(clock.now(), 800);
   t.equal(read().node, 'mn1');
   t.match(log.lines.at(-1), /^warning: taking .* over from mn2: its heartbeat has not changed for 0.8 s$/);
 });
 
-test('refused, naming the owner, while it is alive', async (t) => {
-  const { take, read, shared, clock } = scene(t, other);
-  const sign = join(shared, '.xcatha', 'owner.alive.mn2');
-  writeFileSync(sign, '7');
-  clock.after(500, () => writeFileSync(sign, '8'));
+test('data is not taken while its owner is alive, and the error names the owner', async (t) => {
+  const { take, read, shared, clock } = fixture(t, other);
+  const heartbeat = join(shared, '.xcatha', 'owner.alive.mn2');
+  writeFileSync(heartbeat, '7');
+  clock.after(500, () => writeFileSync(heartbeat, '8'));
   const failure = await failureFrom(() => take(3000));
   t.equal(failure.id, 'owned');
   t.match(failure.message, /is owned by node mn2, which is alive/);
   t.equal(read().node, 'mn2', 'nothing was written');
 });
 
-test('a start by the cluster watches an owner that lives on: it may be letting go', async (t) => {
-  const { shared, write, read, log, clock } = scene(t, other);
-  const sign = join(shared, '.xcatha', 'owner.alive.mn2');
-  for (let ms = 1000; ms < 40_000; ms += 1000) clock.after(ms, () => writeFileSync(sign, `${ms}`));
+test('a start by the cluster keeps waiting for a live owner, which may be about to release', async (t) => {
+  const { shared, write, read, log, clock } = fixture(t, other);
+  const heartbeat = join(shared, '.xcatha', 'owner.alive.mn2');
+  for (let ms = 1000; ms < 40_000; ms += 1000) clock.after(ms, () => writeFileSync(heartbeat, `${ms}`));
   const take = () => takeOwnership(shared, claimantFor('mn1'), 5000, Deadline.in(20_000), log);
   const failure = await failureFrom(take);
   t.equal(failure.id, 'owned');
   t.match(failure.message, /is owned by node mn2, which is alive/);
-  t.ok(clock.now() > 15_000, 'refused only when its time is nearly over');
-  t.ok(clock.now() < 20_000, 'and before it is');
+  t.ok(clock.now() > 15_000, 'it fails only near the deadline');
+  t.ok(clock.now() < 20_000, 'it fails before the deadline');
   clock.after(3000, () => write({ ...other, state: 'released' }));
   await take();
   t.match(read(), { node: 'mn1', byCluster: true });
 });
 
-test('a record that another claim replaced is alive too', async (t) => {
-  const { take, write, clock } = scene(t, other);
+test('a new claim in the record shows that the owner is alive', async (t) => {
+  const { take, write, clock } = fixture(t, other);
   clock.after(500, () => write({ ...other, claim: 'd' }));
   t.equal((await failureFrom(() => take(3000))).id, 'owned');
 });
 
-test('an owner that releases while it is watched is followed at once', async (t) => {
-  const { take, read, write, clock } = scene(t, other);
+test('data is taken as soon as the owner releases it during the wait', async (t) => {
+  const { take, read, write, clock } = fixture(t, other);
   clock.after(1000, () => write({ ...other, state: 'released' }));
   await take(5000);
   t.equal(clock.now(), 1000);
   t.equal(read().node, 'mn1');
 });
 
-test('no watch is begun that the start has no time for', async (t) => {
-  const { take, read } = scene(t, other);
+test('a start fails without waiting if its timeout is shorter than owner_timeout', async (t) => {
+  const { take, read } = fixture(t, other);
   const failure = await failureFrom(() => take(30_000));
   t.equal(failure.id, 'owned');
   t.match(failure.message, /mn2, and the start timeout is shorter than the owner_timeout of 30 s/);
   t.equal(read().node, 'mn2');
 });
 
-test('renewing moves the sequence number and nothing else', async (t) => {
-  const { take, renew, read, shared } = scene(t);
+test('a renewal changes only the heartbeat', async (t) => {
+  const { take, renew, read, shared } = fixture(t);
   await take(1000);
   const before = read();
   const sequence = () => readFileSync(join(shared, '.xcatha', 'owner.alive.mn1'), 'utf8');
@@ -125,12 +125,12 @@ test('renewing moves the sequence number and nothing else', async (t) => {
   await renew();
   t.match(first, /^[0-9.]{14}\n$/);
   t.not(sequence(), first);
-  t.equal(sequence().length, first.length, 'it is written over the one before');
+  t.equal(sequence().length, first.length, 'the length is constant, so it can be overwritten in place');
   t.strictSame(read(), before);
 });
 
-test('who takes the data over takes the sign of life of the owner before away: that one knows what it has lost', async (t) => {
-  const { take, renew, shared } = scene(t);
+test("a takeover removes the previous owner's heartbeat file, so its next renewal fails with owner-lost", async (t) => {
+  const { take, renew, shared } = fixture(t);
   await take(1000);
   await takeOwnership(shared, claimant('mn2'), 50, Deadline.in(20_000), recordingLog());
   const failure = await failureFrom(renew);
@@ -139,8 +139,8 @@ test('who takes the data over takes the sign of life of the owner before away: t
   t.notOk(existsSync(join(shared, '.xcatha', 'owner.alive.mn1')));
 });
 
-test('a record that somebody else changed is found by who reads it', async (t) => {
-  const { take, write, shared, renew } = scene(t);
+test('the owner detects a changed or removed record, and a removed heartbeat file', async (t) => {
+  const { take, write, shared, renew } = fixture(t);
   await take(1000);
   const required = () => requireOwnership(shared, me, Deadline.in(20_000));
   await required();
@@ -153,7 +153,7 @@ test('a record that somebody else changed is found by who reads it', async (t) =
   t.match((await failureFrom(renew)).message, /is held by node mn1, but its heartbeat file was removed/);
 });
 
-test('what is not ours, or not ours any more, is not renewed', async (t) => {
+test('a renewal fails with owner-lost unless this node holds the record in this boot', async (t) => {
   const cases = [
     [other, /is held by node mn2, expected held by mn1/],
     [{ ...other, node: 'mn1' }, /is held by node mn1/],
@@ -161,7 +161,7 @@ test('what is not ours, or not ours any more, is not renewed', async (t) => {
     [undefined, /is gone/],
   ] as const;
   for (const [record, reason] of cases) {
-    const { renew, shared } = scene(t, record);
+    const { renew, shared } = fixture(t, record);
     const failure = await failureFrom(renew);
     t.equal(failure.id, 'owner-lost');
     t.match(failure.message, reason);
@@ -170,31 +170,31 @@ test('what is not ours, or not ours any more, is not renewed', async (t) => {
   }
 });
 
-test("releasing gives free what is ours and leaves what is another's", async (t) => {
-  const { take, release, read } = scene(t);
+test("a release frees this node's record and leaves another node's unchanged", async (t) => {
+  const { take, release, read } = fixture(t);
   await take(1000);
   await release();
   t.match(read(), { node: 'mn1', state: 'released' });
   await release();
-  const foreign = scene(t, other);
+  const foreign = fixture(t, other);
   await foreign.release();
   t.strictSame(foreign.read(), other);
-  await scene(t).release();
+  await fixture(t).release();
 });
 
-test('where no record can be written it is taken away: that is as good as released', async (t) => {
-  const { take, release, shared } = scene(t);
+test('a release deletes the record if it cannot be rewritten', async (t) => {
+  const { take, release, shared } = fixture(t);
   await take(60_000);
   const records = join(shared, '.xcatha');
   const node = existsSync('/etc/machine-id') ? readFileSync('/etc/machine-id', 'utf8').trim() : '';
-  // What cannot be removed stands where the new record would be written.
+  // A non-empty directory blocks the path of the temporary file.
   mkdirSync(join(records, `.new-owner.json-${node || 'node'}`, 'full'), { recursive: true });
   await release();
   t.notOk(existsSync(join(records, 'owner.json')));
 });
 
-test('the manifest is read as it was written; none, and one of another version, are told apart', async (t) => {
-  const { shared } = scene(t);
+test('readManifest distinguishes valid, absent, unfinished and invalid manifests', async (t) => {
+  const { shared } = fixture(t);
   const deadline = () => Deadline.in(20_000);
   t.equal(await readManifest(shared, deadline()), undefined);
   const manifest = {
@@ -207,8 +207,8 @@ test('the manifest is read as it was written; none, and one of another version, 
   await manifestFile(shared).write(manifest, deadline());
   t.strictSame(await readManifest(shared, deadline()), manifest);
   await manifestFile(shared).write({ ...manifest, unfinishedOn: 'mn1' }, deadline());
-  t.equal(await readManifest(shared, deadline()), undefined, 'a set-up is still at work on it');
-  t.match(await manifestFile(shared).read(deadline()), manifest, 'where its agents try it');
+  t.equal(await readManifest(shared, deadline()), undefined, 'an unfinished manifest counts as absent');
+  t.match(await manifestFile(shared).read(deadline()), manifest, "the set-up's own agents can still read it");
   const file = join(shared, '.xcatha', 'manifest.json');
   for (const text of ['{"layout":2,"set":"a-set"}', 'no JSON', '{"layout":1}']) {
     writeFileSync(file, text);

@@ -10,41 +10,44 @@ import {
 const mib = 1024 * 1024;
 const gib = 1024 * mib;
 
-function room(sizeBytes: number, bytes: number, changes: Partial<DiskSpace> = {}): DiskSpace {
+function diskSpace(sizeBytes: number, bytes: number, changes: Partial<DiskSpace> = {}): DiskSpace {
   const free = { bytes, inodes: 100_000 };
   return { type: 'xfs', sizeBytes, free, freeUserBytes: bytes, reserveBytes: 0, reserveFiles: [], ...changes };
 }
 
-test('the reserve lasts for several takeovers, and never takes the room that one needs', async (t) => {
+test('the reserve covers several takeovers, and never uses the space that one needs', async (t) => {
   for (const database of ['sqlite', 'postgresql'] as const) {
     for (const size of [gib, 100 * gib, 10_000 * gib]) {
-      const needs = takeoverNeeds(room(size, 0), database).bytes;
-      t.ok(wantedReserve(room(size, Math.min(size, 20 * gib)), database).bytes >= 8 * needs, `${database}, ${size}`);
-      t.equal(wantedReserve(room(size, needs), database).bytes, 0);
-      t.ok(wantedReserve(room(size, needs, { reserveBytes: 5 * needs }), database).bytes <= 5 * needs);
+      const needs = takeoverNeeds(diskSpace(size, 0), database).bytes;
+      t.ok(
+        wantedReserve(diskSpace(size, Math.min(size, 20 * gib)), database).bytes >= 8 * needs,
+        `${database}, ${size}`,
+      );
+      t.equal(wantedReserve(diskSpace(size, needs), database).bytes, 0);
+      t.ok(wantedReserve(diskSpace(size, needs, { reserveBytes: 5 * needs }), database).bytes <= 5 * needs);
     }
   }
 });
 
-test('with plenty of room it is small, and it holds inodes only where they can run out', async (t) => {
-  t.strictSame(wantedReserve(room(1000 * gib, 500 * gib), 'mariadb'), { bytes: 2 * mib, inodes: 384 });
+test('the reserve is small when space is plentiful, and holds inodes only if they are limited', async (t) => {
+  t.strictSame(wantedReserve(diskSpace(1000 * gib, 500 * gib), 'mariadb'), { bytes: 2 * mib, inodes: 384 });
   const free = { bytes: gib, inodes: Number.POSITIVE_INFINITY };
-  t.equal(wantedReserve(room(gib, gib, { free }), 'sqlite').inodes, 0);
+  t.equal(wantedReserve(diskSpace(gib, gib, { free }), 'sqlite').inodes, 0);
 });
 
 test('a database server cannot take over without blocks or without inodes; the reserve counts', async (t) => {
   const reserveFiles = Array.from({ length: 32 }, (_, index) => `inode-${index}`);
   const noInodes = { free: { bytes: gib, inodes: 0 } };
-  t.ok(isExhausted(room(gib, 0), 'postgresql'));
-  t.ok(isExhausted(room(gib, gib, noInodes), 'mariadb'));
-  t.notOk(isExhausted(room(gib, 0, { reserveBytes: 64 * mib }), 'postgresql'));
-  t.notOk(isExhausted(room(gib, gib, { ...noInodes, reserveFiles }), 'mariadb'));
-  t.notOk(isExhausted(room(gib, 0), 'sqlite'));
+  t.ok(isExhausted(diskSpace(gib, 0), 'postgresql'));
+  t.ok(isExhausted(diskSpace(gib, gib, noInodes), 'mariadb'));
+  t.notOk(isExhausted(diskSpace(gib, 0, { reserveBytes: 64 * mib }), 'postgresql'));
+  t.notOk(isExhausted(diskSpace(gib, gib, { ...noInodes, reserveFiles }), 'mariadb'));
+  t.notOk(isExhausted(diskSpace(gib, 0), 'sqlite'));
 });
 
 test("root's blocks are shared only on ext4, and only when the server would lack room", async (t) => {
   const onlyForRoot = { type: 'ext2/ext3', freeUserBytes: 0 };
-  t.ok(needsRootBlocks(room(gib, 30 * mib, onlyForRoot), 'postgresql'));
-  t.notOk(needsRootBlocks(room(gib, 500 * mib, { ...onlyForRoot, freeUserBytes: 450 * mib }), 'postgresql'));
-  t.notOk(needsRootBlocks(room(gib, 0), 'postgresql'));
+  t.ok(needsRootBlocks(diskSpace(gib, 30 * mib, onlyForRoot), 'postgresql'));
+  t.notOk(needsRootBlocks(diskSpace(gib, 500 * mib, { ...onlyForRoot, freeUserBytes: 450 * mib }), 'postgresql'));
+  t.notOk(needsRootBlocks(diskSpace(gib, 0), 'postgresql'));
 });

@@ -25,18 +25,26 @@ function result(monitor: Promise<never>, states: Parameters<typeof state>[0][], 
 test('a monitor is degraded, and does not fail, while DRBD waits for a lost peer', async (t) => {
   fakeClock(t);
   t.equal(await result(hung(), [frozen]), 'storage-suspended');
-  t.equal(await result(hung(), [{ pending: 3 }, { pending: 3 }, frozen]), 'storage-suspended', 'not noticed yet');
-  t.equal(await result(hung(), [{ pending: 3 }, { connection: 'Connecting' }]), 'storage-suspended', 'just over');
+  t.equal(
+    await result(hung(), [{ pending: 3 }, { pending: 3 }, frozen]),
+    'storage-suspended',
+    'DRBD has not noticed the loss yet',
+  );
+  t.equal(
+    await result(hung(), [{ pending: 3 }, { connection: 'Connecting' }]),
+    'storage-suspended',
+    'the suspension has just ended',
+  );
   t.equal(await result(new Promise(() => {}), [frozen], 2001), 'storage-suspended', 'a monitor that hangs');
 });
 
-test('any other failure stays one', async (t) => {
+test('hung storage still fails the monitor if DRBD is not waiting for a lost peer', async (t) => {
   const clock = fakeClock(t);
   t.equal(await result(hung(), [{}]), 'storage-hung');
   t.equal(await result(hung(), [{ connection: 'Connecting' }]), 'storage-hung', 'the peer has been away for long');
   t.equal(await result(hung(), [{ ...frozen, role: 'Secondary' }]), 'storage-hung');
   t.equal(await result(hung(), [{ suspended: 'no-data' }]), 'storage-hung');
-  t.equal(clock.now(), 0, 'and is reported at once');
+  t.equal(clock.now(), 0, 'the failure is reported without delay');
   t.equal(await result(hung(), [{ pending: 3 }, { pending: 4 }, { pending: 2 }]), 'storage-hung', 'a busy peer');
   const steady = [0, 4].map((sent) => ({ pending: 1, sent }));
   t.equal(await result(hung(), steady), 'storage-hung', 'a peer that is being synchronised');

@@ -4,18 +4,18 @@ import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from 
 import { ok } from '../../../lib/site/finding';
 import { goodLook } from '../check/samples';
 
-test('a question is looked into when it is first asked, and once', async (t) => {
-  let looks = 0;
+test('a fact is gathered on first use, and only once', async (t) => {
+  let calls = 0;
   const ask = once(() => {
-    looks++;
+    calls++;
     return 'seen';
   });
-  t.equal(looks, 0);
+  t.equal(calls, 0);
   t.same(await answersTo({ one: ask, other: async () => (await ask()).length }), { one: 'seen', other: 4 });
-  t.equal(looks, 1);
+  t.equal(calls, 1);
 });
 
-test('what cannot be found out is kept with why', async (t) => {
+test('a fact that cannot be gathered keeps the reason', async (t) => {
   const { found, failed } = await answersTo({
     found: fact(() => 7),
     failed: fact((): number => {
@@ -27,7 +27,7 @@ test('what cannot be found out is kept with why', async (t) => {
   t.throws(() => valueOrSkip(failed), { message: 'the storage hangs' });
 });
 
-test('a check is skipped where its question does not apply, and unknown where that fails', async (t) => {
+test('a check is skipped if its fact does not apply, and unknown if gathering it fails', async (t) => {
   const stateAfter = async (error: Error) => {
     const answer = await fact((): string => {
       throw error;

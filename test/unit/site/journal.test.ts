@@ -6,7 +6,7 @@ import { options } from '../setup/samples';
 
 const run = { options, mode: 'create', node: 'mn1', set: 'set-1' } as const;
 
-test('a step is on the disk before it begins, with what its undo needs, for root alone', async (t) => {
+test('a step and its undo data are written to a private journal before the step runs', async (t) => {
   const path = join(t.testdir(), 'state', 'journal.json');
   const journal = Journal.begin(run, undefined, path);
   t.notOk(existsSync(path), 'nothing is written before the first step');
@@ -18,7 +18,7 @@ test('a step is on the disk before it begins, with what its undo needs, for root
   t.equal(statSync(path).mode & 0o777, 0o600);
 });
 
-test('a step that is begun again keeps what the killed attempt noted', async (t) => {
+test('a restarted step keeps the memo of the killed attempt', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const journal = Journal.begin(run, undefined, path);
   await journal.begin('data');
@@ -30,7 +30,7 @@ test('a step that is begun again keeps what the killed attempt noted', async (t)
   t.ok(Journal.read(path)?.isDone('data'));
 });
 
-test('with the last step that is taken back the journal and its directory go', async (t) => {
+test('undoing the last step removes the journal and its directory', async (t) => {
   const directory = join(t.testdir(), 'state');
   const path = join(directory, 'journal.json');
   const journal = Journal.begin(run, undefined, path);
@@ -42,7 +42,7 @@ test('with the last step that is taken back the journal and its directory go', a
   t.notOk(existsSync(directory));
 });
 
-test('a later run keeps what a complete one noted, also when it is taken back itself', async (t) => {
+test('a later run keeps the memos of a completed run, even if it is rolled back', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const first = Journal.begin(run, undefined, path);
   await first.begin('services');
@@ -65,7 +65,7 @@ test('a later run keeps what a complete one noted, also when it is taken back it
   t.same(past, [{ step: 'services', state: 'done', memo: { enabled: ['xcatd'] } }]);
 });
 
-test('a file that is no journal is named, not overwritten', async (t) => {
+test('an invalid journal is an error that names the file', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   writeFileSync(path, '{"layout": 7}');
   t.throws(() => Journal.read(path), new RegExp(`${path} is not a journal`));

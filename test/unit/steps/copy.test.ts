@@ -7,14 +7,14 @@ import { parseMounts } from '../../../lib/host/storage/mounts';
 import { dropListing } from '../../../lib/steps/changed-files';
 import { copyProgress, finishCopy, preCopy, rsyncFlagsFor } from '../../../lib/steps/copy';
 
-test("rsync's progress is told in bytes, rate and time left", async (t) => {
+test("rsync's progress is reported as bytes, rate and time left", async (t) => {
   const piece =
     '\r      1,048,576  12%   10.00MB/s    0:00:03  \r     52,428,800  45%   98.10MB/s    0:01:12  (xfr#5, to-chk=1/9)';
   t.equal(copyProgress(piece), '45 %, 50.0 MiB, 98.10MB/s, 0:01:12 left', 'the last one counts');
   t.equal(copyProgress('sending incremental file list'), undefined);
 });
 
-test('ACLs and capabilities are copied where the storage takes them: NFS does not, and would fail the copy', async (t) => {
+test('ACLs and extended attributes are copied, except to NFS, where they would fail the copy', async (t) => {
   const mounts = parseMounts(`1 0 8:1 / / rw - ext4 /dev/sda1 rw
 2 1 0:42 / /nfs rw - nfs4 filer:/xcat rw
 3 1 8:2 / /disk rw - xfs /dev/sdb rw
@@ -42,7 +42,7 @@ function contents(directory: string): string[] {
   return execFileSync('sh', ['-c', script], { cwd: directory, encoding: 'latin1' }).split('\0').sort();
 }
 
-test('what changes after the first copy arrives, whatever its size and time, and the rest is not read again', async (t) => {
+test('the last pass copies every change, even with equal size and mtime, and does not reread unchanged files', async (t) => {
   const names = `same '#old' ';old' 'two words' "$(printf 'new\\nline\\377')"`;
   const { top, copy, shell } = original(
     t,
@@ -63,7 +63,7 @@ test('what changes after the first copy arrives, whatever its size and time, and
   t.equal(readFileSync(join(copy.to, 'still'), 'utf8'), '9', 'an unchanged file was not compared');
   t.equal(readFileSync(join(top, 'outside/file'), 'utf8'), 'x', 'nothing was written through a former link');
   await finishCopy(copy, io, { checksum: true });
-  t.equal(readFileSync(join(copy.to, 'still'), 'utf8'), '1', 'except on request');
+  t.equal(readFileSync(join(copy.to, 'still'), 'utf8'), '1', 'with checksum, all files are compared');
   dropListing(copy.to);
   t.strictSame(readdirSync(top).sort(), ['copy', 'original', 'outside']);
 });

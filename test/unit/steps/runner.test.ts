@@ -7,7 +7,7 @@ import { checkPlan, hasWork, performPlan, performRemoval } from '../../../lib/st
 import { type RemovalContext, type RemovalStep, type Step, StepPlan } from '../../../lib/steps/step';
 import { recordingReporter, sampleContext } from '../setup/samples';
 
-/** A step that writes down what is done with it. */
+/** A step that records its run and undo in `events`. */
 function fakeStep(id: StepId, events: string[], changes: Partial<Step> = {}): Step {
   return {
     id,
@@ -27,7 +27,7 @@ function fakeStep(id: StepId, events: string[], changes: Partial<Step> = {}): St
 
 const never = new AbortController().signal;
 
-test('what is to be done is done in order, the rest is passed over', async (t) => {
+test('pending steps run in order, and the others are skipped', async (t) => {
   const events: string[] = [];
   const context = sampleContext(join(t.testdir(), 'journal.json'));
   const steps = [
@@ -47,7 +47,7 @@ test('what is to be done is done in order, the rest is passed over', async (t) =
   t.notOk(Journal.read(join(t.testdirName, 'journal.json'))?.unfinished);
 });
 
-test('one impossible step refuses the whole plan, and all problems are told at once', async (t) => {
+test('one impossible step refuses the whole plan, and all problems are reported at once', async (t) => {
   const events: string[] = [];
   const context = sampleContext(join(t.testdir(), 'journal.json'));
   const steps = [
@@ -60,7 +60,7 @@ test('one impossible step refuses the whole plan, and all problems are told at o
   await t.rejects(
     checkPlan([blind], context),
     new Refusal(['cannot read table site']),
-    'nothing was changed here either',
+    'a check that throws is also a refusal',
   );
   t.same(events, []);
 });
@@ -73,7 +73,7 @@ test('a plan without work changes nothing, not even the journal', async (t) => {
   t.notOk(existsSync(join(t.testdirName, 'journal.json')));
 });
 
-test('a failing step is taken back with all before it, last first, from the memos', async (t) => {
+test('a failed step and all earlier steps are undone in reverse order from their memos', async (t) => {
   const events: string[] = [];
   const context = sampleContext(join(t.testdir(), 'journal.json'));
   const broken = fakeStep('data', events, {
@@ -95,10 +95,10 @@ test('a failing step is taken back with all before it, last first, from the memo
     'undo attributes {"id":"attributes"}',
     'undo vip {"id":"vip"}',
   ]);
-  t.notOk(existsSync(join(t.testdirName, 'journal.json')), 'nothing is left to take back');
+  t.notOk(existsSync(join(t.testdirName, 'journal.json')), 'nothing is left to undo');
 });
 
-test('all is done, and only the journal cannot say so: nothing is taken back', async (t) => {
+test('nothing is undone if all steps succeed and only the last journal write fails', async (t) => {
   const events: string[] = [];
   const path = join(t.testdir(), 'journal.json');
   const context = sampleContext(path);
@@ -117,7 +117,7 @@ test('all is done, and only the journal cannot say so: nothing is taken back', a
   t.same(events, ['run vip']);
 });
 
-test('what cannot be taken back is told and stays in the journal, the rest is taken back all the same', async (t) => {
+test('a failed undo is reported and stays in the journal, and the other steps are still undone', async (t) => {
   const events: string[] = [];
   const path = join(t.testdir(), 'journal.json');
   const context = sampleContext(path);
@@ -141,7 +141,7 @@ test('what cannot be taken back is told and stays in the journal, the rest is ta
   );
 });
 
-test('stopped between two steps: what is done stays, and the next run continues', async (t) => {
+test('an interruption between steps keeps the completed steps for the next run', async (t) => {
   const events: string[] = [];
   const path = join(t.testdir(), 'journal.json');
   const context = sampleContext(path);
@@ -162,7 +162,7 @@ test('stopped between two steps: what is done stays, and the next run continues'
   t.equal(Journal.read(path)?.unfinished, true);
 });
 
-test('stopped within a step: only that step is taken back', async (t) => {
+test('an interruption within a step undoes only that step', async (t) => {
   const events: string[] = [];
   const path = join(t.testdir(), 'journal.json');
   const context = sampleContext(path);
@@ -183,7 +183,7 @@ test('stopped within a step: only that step is taken back', async (t) => {
   );
 });
 
-test('stopped within a step that cannot be taken back alone: the next run goes on with what it has noted', async (t) => {
+test('an interruption within a step without an undo keeps its memo for the next run', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const context = sampleContext(path);
   const stop = new AbortController();
@@ -199,7 +199,7 @@ test('stopped within a step that cannot be taken back alone: the next run goes o
   t.match(Journal.read(path)?.entry('database'), { state: 'begun', memo: { created: true } });
 });
 
-test('a removal takes nothing back: it stops at what fails, and the next one goes on there', async (t) => {
+test('a removal undoes nothing: it stops at the failed step, and the next run resumes there', async (t) => {
   const context = sampleContext(join(t.testdir(), 'journal.json')) as unknown as RemovalContext;
   const isDone = new Set<string>();
   let disk = 'full';

@@ -68,11 +68,14 @@ const used: Readonly<Record<string, Interruption>> = {
   'the other node runs it': { owner: { ...claim, node: 'mn2' }, steps: ['links', 'deactivate'], manifest: finished },
   'it was activated without Pacemaker': { owner: { ...claim, byCluster: undefined }, manifest: finished },
   'a stop on a full disk has removed the owner record': { owner: undefined },
-  'the storage does not say': { owner: claim, programs: { cat: () => ({ code: 1, stderr: 'Input/output error' }) } },
+  'the owner record cannot be read': {
+    owner: claim,
+    programs: { cat: () => ({ code: 1, stderr: 'Input/output error' }) },
+  },
 };
 
 for (const [what, state] of Object.entries(used)) {
-  test(`a rollback is refused, and changes nothing, where ${what}`, async (t) => {
+  test(`a rollback of the data is refused, and changes nothing, if ${what}`, async (t) => {
     const node = interrupted(t, state);
     const before = node.files();
     await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
@@ -101,7 +104,7 @@ const unused: Readonly<Record<string, Interruption>> = {
 };
 
 for (const [what, state] of Object.entries(unused)) {
-  test(`a rollback removes the files, and the manifest first, where ${what}`, async (t) => {
+  test(`a rollback removes the manifest and then the files if ${what}`, async (t) => {
     const node = interrupted(t, state);
     t.equal(await rollBack(planOf, recordingReporter()), true);
     const removals = node.changes().filter((change) => /^(re)?move .*(manifest.json|etc\/xcat)$/.test(change));
@@ -110,7 +113,7 @@ for (const [what, state] of Object.entries(unused)) {
   });
 }
 
-test("a rollback keeps the files aside once the run's own xCAT has had them", async (t) => {
+test('a rollback keeps a copy of the files if the run has already attached them', async (t) => {
   const copies = async (t: Test, owner: object) => {
     const node = interrupted(t, { owner: { ...owner, bySetup: true } });
     await rollBack(planOf, recordingReporter());
@@ -119,7 +122,7 @@ test("a rollback keeps the files aside once the run's own xCAT has had them", as
   await t.test('attached', async (t) =>
     t.match(await copies(t, claim), [/^\/shared\/.xcatha\/kept\/restore-\d+\/etc\//]),
   );
-  await t.test('not yet', async (t) => t.strictSame(await copies(t, { ...claim, byCluster: undefined }), []));
+  await t.test('not attached yet', async (t) => t.strictSame(await copies(t, { ...claim, byCluster: undefined }), []));
 });
 
 test("a rollback leaves the files that another node's restore has put there since", async (t) => {

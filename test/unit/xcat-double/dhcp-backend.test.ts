@@ -4,7 +4,7 @@ import { parseOsRelease } from '../../xcat-double/system/os-release';
 
 const everything = () => true;
 
-test('left to xCAT: Kea where ISC dhcpd is gone, ISC everywhere else', async (t) => {
+test('the default backend is Kea on newer Enterprise Linux and Ubuntu, and ISC elsewhere', async (t) => {
   const usual = {
     isc: ['debian 12', 'debian 13', 'rocky 9.5', 'rhel 8.10', 'ubuntu 20.04', 'sles 15.6', ' '],
     kea: ['rocky 10.0', 'rhel 10', 'almalinux 10.1', 'ubuntu 22.04', 'ubuntu 24.04'],
@@ -18,7 +18,7 @@ test('left to xCAT: Kea where ISC dhcpd is gone, ISC everywhere else', async (t)
   }
 });
 
-test('asked for: that one, whatever the distribution', async (t) => {
+test('an explicit backend is used on any distribution', async (t) => {
   t.equal(chooseBackend('kea', { id: 'debian', version: '12' }, everything), 'kea');
   t.equal(chooseBackend(' ISC ', { id: 'rocky', version: '10.0' }, everything), 'isc');
 });
@@ -39,7 +39,7 @@ test('a server that is not installed is an error, never replaced by the other', 
   t.throws(() => chooseBackend('auto', debian, only('kea-dhcp4')), isMissing('isc'));
 });
 
-test('os-release: with and without quotes', async (t) => {
+test('os-release is parsed with and without quotes', async (t) => {
   t.same(parseOsRelease('NAME="Rocky Linux"\nID="rocky"\nID_LIKE="rhel fedora"\nVERSION_ID="9.5"\n'), {
     id: 'rocky',
     version: '9.5',

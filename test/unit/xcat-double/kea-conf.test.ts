@@ -18,7 +18,7 @@ const cn1 = { hostname: 'cn1', 'hw-address': '52:54:00:00:00:11', 'ip-address': 
 
 test("a network is served on the given interfaces, by the node's first address wherever the tables name no other", async (t) => {
   t.match(subnets, [{ network: { net: '10.88.0.0' }, nextServer: '10.88.0.1', nameServers: '10.88.0.100' }]);
-  t.equal(subnets.length, 1, 'the other one is no network of this node');
+  t.equal(subnets.length, 1, 'the node has no address in the other network');
   t.same(servedSubnets(networks, site, ['eth1'], node), []);
   const routed = [{ ...networks[0], gateway: '<xcatmaster>', tftpserver: '10.88.0.100' }];
   t.match(servedSubnets(routed, site, ['eth0'], node), [{ gateway: '10.88.0.1', nextServer: '10.88.0.100' }]);
@@ -34,7 +34,7 @@ test('interfaces are named for all hosts or for some, or else guessed', async (t
   t.same(guessedInterfaces('kea', [{ mgtifname: 'br0' }, { mgtifname: 'ens3:0' }], host), ['br0']);
 });
 
-test('a new configuration: the subnet with its pool and servers, no hosts', async (t) => {
+test('a new Kea configuration has the subnet with its pool and servers, and no reservations', async (t) => {
   t.match(empty.Dhcp4, {
     'interfaces-config': { interfaces: ['eth0'] },
     'valid-lifetime': 43200,
@@ -57,14 +57,18 @@ test('a new configuration: the subnet with its pool and servers, no hosts', asyn
   });
 });
 
-test('a host is known once, under its latest addresses', async (t) => {
+test('a host has one reservation, with its latest addresses', async (t) => {
   const once = withReservations(empty, [cn1]);
   t.same(findReservation(once, 'cn1'), cn1);
   const moved = { ...cn1, 'ip-address': '10.88.0.12' };
   t.same(withReservations(once, [moved]).Dhcp4.subnet4[0]?.reservations, [moved]);
   const successor = { hostname: 'cn2', 'hw-address': '52:54:00:00:00:12', 'ip-address': '10.88.0.11' };
-  t.same(withReservations(once, [successor]).Dhcp4.subnet4[0]?.reservations, [successor], 'its address went on');
-  t.same(empty.Dhcp4.subnet4[0]?.reservations, [], 'what was given stays as it was');
+  t.same(
+    withReservations(once, [successor]).Dhcp4.subnet4[0]?.reservations,
+    [successor],
+    'another host has taken its address',
+  );
+  t.same(empty.Dhcp4.subnet4[0]?.reservations, [], 'the input is not modified');
 });
 
 test('a host outside of all subnets is left out', async (t) => {

@@ -8,7 +8,7 @@ const machine = (...paths: string[]) => {
 };
 const unit = (name: string) => `/usr/lib/systemd/system/${name}.service`;
 
-test('the unit of a service: the first of its names that this machine has', async (t) => {
+test("a service's unit is the first of its names that is installed", async (t) => {
   const rhel = machine(unit('dhcpd'), unit('httpd'), unit('named'), unit('nfs-server'));
   t.same([unitOf('dhcp', rhel), unitOf('http', rhel), unitOf('nfs', rhel)], ['dhcpd', 'httpd', 'nfs-server']);
   t.equal(unitOf('named', machine('/lib/systemd/system/bind9.service')), 'bind9');
@@ -24,7 +24,7 @@ test('a service that has only an init script is found by it', async (t) => {
   t.equal(unitOf('dhcp', machine('/etc/init.d/isc-dhcp-server')), 'isc-dhcp-server');
 });
 
-test("BIND's files: RHEL's places, SUSE's, Debian's", async (t) => {
+test("BIND's files are found in the RHEL, SUSE and Debian locations", async (t) => {
   t.same(nameServerPaths(machine('/etc/named.conf', '/var/named')), {
     configuration: '/etc/named.conf',
     directory: '/var/named/',

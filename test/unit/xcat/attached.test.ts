@@ -10,7 +10,7 @@ import {
   requireOnSharedData,
 } from '../../../lib/xcat/attached';
 
-test('of several sets that are attached, xCAT is on the one with its configuration', async (t) => {
+test("if several sets are attached, xCAT's is the one with /etc/xcat", async (t) => {
   process.env.HA_RSCTMP = t.testdir();
   t.equal(attachedSet(), undefined);
   t.doesNotThrow(() => requireOnSharedData('/var/lib/mysql'), 'nothing is attached');
@@ -25,7 +25,7 @@ test('of several sets that are attached, xCAT is on the one with its configurati
     attachedSets('xcat-shareddata').map(({ directory }) => directory),
     ['/more'],
   );
-  t.doesNotThrow(() => requireOnSharedData('/srv/extra/db'), 'on whichever of them');
+  t.doesNotThrow(() => requireOnSharedData('/srv/extra/db'), 'a path on any attached set is accepted');
   t.throws(() => requireOnSharedData('/var/lib/mysql'), /is not on the shared directory/);
   t.strictSame(namesOfPath('/srv/extra/db'), ['/srv/extra/db', '/more/srv/extra/db']);
   t.equal(attachedPlaces().length, 6);

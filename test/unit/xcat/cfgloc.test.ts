@@ -7,7 +7,7 @@ test('no cfgloc, or an empty one, means SQLite', async (t) => {
   }
 });
 
-test('engine and host, and never the password', async (t) => {
+test('parseCfgloc returns the engine and host, but never the password', async (t) => {
   const text = 'Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|s3cret\n';
   t.strictSame(parseCfgloc(text), { engine: 'postgresql', host: '10.88.0.100', word: 'Pg' });
   t.notMatch(JSON.stringify(parseCfgloc(text)), /s3cret/);
@@ -17,7 +17,7 @@ test('engine and host, and never the password', async (t) => {
   t.strictSame(['SQLite', 'Pg', 'MySQL', 'frob'].map(engineOf), ['sqlite', 'postgresql', 'mariadb', 'other']);
 });
 
-test('the connection that it describes', async (t) => {
+test('parseConnection returns the host, port, database, user and password', async (t) => {
   t.strictSame(parseConnection('Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|a|b\n'), {
     host: '10.88.0.100',
     port: 5432,
@@ -29,7 +29,7 @@ test('the connection that it describes', async (t) => {
   t.match(parseConnection('mysql:host=h|u|p'), { port: 3306, database: 'xcatdb' });
 });
 
-test('the same database at another host, with nothing else changed', async (t) => {
+test('withHost changes only the host', async (t) => {
   const secret = '|xcatadm|pass;host=x|word\n';
   t.equal(
     withHost(`Pg:dbname=xcatdb;host=localhost${secret}`, '10.0.0.100'),
@@ -42,7 +42,7 @@ test('the same database at another host, with nothing else changed', async (t) =
   t.equal(withHost(`mysql:dbname=xcatdb${secret}`, '10.0.0.100'), `mysql:dbname=xcatdb;host=10.0.0.100${secret}`);
 });
 
-test('a file that xCAT cannot use says why, and still says what was meant', async (t) => {
+test('a cfgloc that xCAT cannot read is still parsed, and its flaw is reported', async (t) => {
   const line = 'Pg:dbname=xcatdb;host=10.0.0.100|xcatadm|s3cret';
   const cases: readonly (readonly [string, RegExp])[] = [
     [`${line}\r\n`, /has CRLF line ends/],

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { parseTable } from '../../../lib/xcat/client';
 
-test('a table as tabdump prints it', async (t) => {
+test("tabdump's output is parsed into rows", async (t) => {
   const text = '#key,value,comments,disable\n"master","10.0.0.100",,\n"domain","cluster",,\n';
   t.strictSame(parseTable(text), [
     { key: 'master', value: '10.0.0.100', comments: '', disable: '' },
@@ -9,7 +9,7 @@ test('a table as tabdump prints it', async (t) => {
   ]);
 });
 
-test('quotes, commas and newlines inside a value', async (t) => {
+test('a value may contain quotes, commas and newlines', async (t) => {
   const text = '#key,value\n"a","one, ""two""\nthree"\n"b",""\n';
   t.strictSame(parseTable(text), [
     { key: 'a', value: 'one, "two"\nthree' },
@@ -17,7 +17,7 @@ test('quotes, commas and newlines inside a value', async (t) => {
   ]);
 });
 
-test('noise of plugins before the header is passed over; a table may be empty, or end without a newline', async (t) => {
+test('plugin output before the header is skipped, and a table may be empty or lack a final newline', async (t) => {
   t.strictSame(parseTable('Warning: something\n#key,value\n"a","b"'), [{ key: 'a', value: 'b' }]);
   t.strictSame(parseTable('#key,value\n'), []);
   t.strictSame(parseTable(''), []);

@@ -10,7 +10,7 @@ import { namedPlaces } from '../../../lib/xcat/data-paths';
 
 const placesIn = (tables: Record<string, Row[]>) => namedPlaces(async (table) => tables[table] ?? []);
 
-test("the paths in xCAT's tables", async (t) => {
+test("the paths that xCAT's tables refer to are collected", async (t) => {
   const places = await placesIn({
     site: [
       { key: 'tftpdir', value: '/srv/tftp/' },
@@ -67,7 +67,7 @@ test('only a plain local directory of data can be shared as it is', async (t) =>
   );
 });
 
-test('the remedy is the set-up only for what it can share', async (t) => {
+test('running the set-up again is advised only for paths that it can share', async (t) => {
   const text = (path: string, found: OutsidePlace['found']) => {
     const place = { namedBy: 'site.tftpdir', path, isRemote: false, ...(found && { found }) };
     const finding = outsideFinding([place], { directory: '/shared', database: 'sqlite' });
@@ -78,7 +78,7 @@ test('the remedy is the set-up only for what it can share', async (t) => {
   t.notMatch(text('/var/lib', 'data'), /again/);
 });
 
-test('the files that only this host has', async (t) => {
+test('included and synchronised files outside the shared paths are found', async (t) => {
   const top = t.testdir({ install: { own: '' }, site: { extra: '', motd: '', linked: '', bmc: '', old: '' } });
   const includes = [`${top}/site/extra`, `${top}/site/gone`, 'own', 'link', '/usr/bin/env'];
   writeFileSync(`${top}/install/pkglist`, includes.map((path) => `#INCLUDE:${path}#\n`).join(''));

@@ -15,7 +15,7 @@ test('an os-release is read with and without quotes', async (t) => {
   t.strictSame(parseOsRelease(''), { id: 'unknown', like: [], version: '' });
 });
 
-test('the distributions that xCAT is run on are known, with their own names of units', async (t) => {
+test('each supported distribution is recognised and has its own unit names', async (t) => {
   const expected: readonly (readonly [string, string, string, string, string])[] = [
     ['rhel', '8.10', 'dhcpd', 'httpd', 'chronyd'],
     ['rocky', '9.5', 'dhcpd', 'httpd', 'chronyd'],
@@ -40,7 +40,7 @@ test("SUSE's NFS server is preferred to its wrapper", async (t) => {
     t.equal(catalogue.nfs.candidates(distribution('sles', version))[0], 'nfs-server');
 });
 
-test('a package has the name of the distribution, or else of its family', async (t) => {
+test('a package name is chosen by distribution, or else by family', async (t) => {
   const hosts = [
     distribution('debian', '12'),
     distribution('ubuntu', '24.04'),
@@ -52,23 +52,23 @@ test('a package has the name of the distribution, or else of its family', async 
   t.equal(on({ deb: 'd', rpm: 'r', ubuntu: 'u', suse: 's' }), 'd u r s');
 });
 
-test('capitals in the ID of an os-release make no difference', async (t) => {
+test('the ID in os-release is case-insensitive', async (t) => {
   for (const text of ['ID=Debian\nVERSION_ID="12"\n', 'ID=debian\nVERSION_ID=12\n'])
     t.notOk(distributionOf(parseOsRelease(text)).assumed, text);
-  t.notOk(distribution('Debian', '12').assumed, 'nor those of the table');
+  t.notOk(distribution('Debian', '12').assumed, 'the table lookup is case-insensitive too');
 });
 
-test("one that nobody has described is probed for all of xCAT's names, with the places of its relatives", async (t) => {
+test("an unknown distribution is probed for all of xCAT's unit names, and uses the paths of its ID_LIKE family", async (t) => {
   const unknown = distribution('frobix', '7');
   t.ok(unknown.assumed);
   t.strictSame(catalogue.dhcpd.candidates(unknown).slice(0, 3), ['dhcp3-server', 'dhcpd', 'isc-dhcp-server']);
   const debianLike = serverPathsOf('postgresql', distribution('mint', '21', 'ubuntu debian'));
   t.strictSame(debianLike, { data: '', shared: ['/var/lib/postgresql', '/etc/postgresql'] });
   t.equal(serverPathsOf('postgresql', distribution('ol', '9.4', 'fedora')).data, '/var/lib/pgsql/data');
-  t.ok(distribution('debian', '99').assumed, 'so is a release that is not in the table');
+  t.ok(distribution('debian', '99').assumed, 'an unknown release is treated the same way');
 });
 
-test('one without relatives is probed for its places too', async (t) => {
+test('a distribution without a known family is probed for its database paths', async (t) => {
   t.equal(distribution('frobix', '7').family, 'unknown');
   t.strictSame(findPostgresql(false, ''), { data: '/var/lib/pgsql/data', shared: ['/var/lib/pgsql'] });
   const arch = findPostgresql(false, 'root:x:0:0::/root:/bin/sh\npostgres:x:88:88::/var/lib/postgres:/bin/sh\n');
@@ -76,13 +76,13 @@ test('one without relatives is probed for its places too', async (t) => {
   t.strictSame(
     findPostgresql(true, '').shared,
     ['/var/lib/postgresql', '/etc/postgresql'],
-    "Debian's way is installed",
+    "with Debian's PostgreSQL layout",
   );
   t.strictSame(findMariadb(false).shared, ['/var/lib/mysql']);
   t.strictSame(findMariadb(true).shared, ['/var/lib/mysql', '/etc/mysql']);
 });
 
-test('what belongs on the shared directory, by database and distribution', async (t) => {
+test('the standard shared paths depend on the database and the distribution', async (t) => {
   const common = ['/install', '/etc/xcat', '/root/.xcat', '/tftpboot'];
   const debian = distribution('debian', '12');
   const rocky = distribution('rocky', '9.5');

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { installCommand, installProblem, installXcat, versionIn } from '../../../lib/xcat/installation';
 
-test('a command is its words, and no shell reads it', async (t) => {
+test('the install command is split into arguments, and shell syntax is refused', async (t) => {
   t.same(installCommand(' go-xcat  --yes install '), ['go-xcat', '--yes', 'install']);
   t.equal(installProblem('/root/install-xcat --quiet'), undefined);
   t.equal(installProblem('auto'), undefined);
@@ -11,7 +11,7 @@ test('a command is its words, and no shell reads it', async (t) => {
   t.match(installProblem('-y'), /must be a command/);
 });
 
-test('what the command prints is progress; how it fails is told', async (t) => {
+test("the install command's output is shown as progress, and its failure is reported", async (t) => {
   const lines: string[] = [];
   const never = new AbortController().signal;
   const tell = (line: string) => lines.push(line);
@@ -24,7 +24,7 @@ test('what the command prints is progress; how it fails is told', async (t) => {
   await t.rejects(installXcat(['sleep', '60'], {}, tell, stopped.signal), /was killed/);
 });
 
-test('only what is of the network is taken from the environment', async (t) => {
+test('the install command inherits only the proxy variables', async (t) => {
   const seen: string[] = [];
   const env = { https_proxy: 'http://proxy:3128', NO_PROXY: 'local', SECRET: 'x', PATH: '/mine' };
   await installXcat(['printenv', 'https_proxy'], env, (line) => seen.push(line), new AbortController().signal);
@@ -33,8 +33,8 @@ test('only what is of the network is taken from the environment', async (t) => {
   await t.rejects(installXcat(['printenv', 'SECRET'], env, () => {}, new AbortController().signal));
 });
 
-test("the version is read from xCAT's own file, which no dead database holds up", async (t) => {
+test("xCAT's version is read from a file, so it does not depend on the database", async (t) => {
   const built = `        $version = ''    . '2.19.0' ;\n        $version = 'Version '    . '2.19.0' . ' (git commit 7733d16)' ;\n`;
   t.equal(versionIn(built), '2.19.0');
-  t.equal(versionIn("$version = 'Version ' #XCATVERSIONSUBHERE ;"), undefined, 'of sources that nobody has built');
+  t.equal(versionIn("$version = 'Version ' #XCATVERSIONSUBHERE ;"), undefined, 'unbuilt sources have no version');
 });

@@ -9,7 +9,7 @@ import {
 
 const vip = '10.88.0.100';
 
-test('master and nameservers have to be the virtual address, also when they are not there at all', async (t) => {
+test('site.master and site.nameservers are set to the virtual address, even if they are absent', async (t) => {
   const site = [
     { key: 'master', value: '10.88.0.1' },
     { key: 'domain', value: 'xl.test' },
@@ -28,7 +28,7 @@ test('master and nameservers have to be the virtual address, also when they are 
   t.same(wrongSiteAttributes(right, [], vip), []);
 });
 
-test('an alias in dhcpinterfaces is its interface: makedhcp finds no network on eth0:0', async (t) => {
+test('an alias in site.dhcpinterfaces becomes its interface, since makedhcp finds no network on eth0:0', async (t) => {
   const right = [
     { key: 'master', value: vip },
     { key: 'nameservers', value: vip },
@@ -40,7 +40,7 @@ test('an alias in dhcpinterfaces is its interface: makedhcp finds no network on 
   t.same(wanted('eth0,eth1:noboot;sn|bond0.100'), [], 'nothing else is touched');
 });
 
-test('the network of the virtual address names it; another one only gives up an address of this node', async (t) => {
+test("tftpserver becomes the virtual address in its network; elsewhere only this node's address is replaced", async (t) => {
   const networks = [
     { netname: 'main', net: '10.88.0.0', mask: '255.255.255.0', tftpserver: '<xcatmaster>' },
     { netname: 'slash', net: '10.88.0.0', mask: '/24', tftpserver: '' },
@@ -92,7 +92,7 @@ test('nodes of a network without the virtual address are not sent to it', async 
   );
 });
 
-test('the group of all nodes gets an xcatmaster where none of them is told any', async (t) => {
+test('the group all gets an xcatmaster only if the virtual address suits every node', async (t) => {
   const networks = [
     { netname: 'main', net: '10.88.0.0', mask: '255.255.255.0' },
     { netname: 'far', net: '10.91.0.0', mask: '255.255.0.0', dynamicrange: '10.91.1.1-10.91.1.9' },
@@ -104,18 +104,26 @@ test('the group of all nodes gets an xcatmaster where none of them is told any',
       wanted,
     ]);
   t.same(found([]), [['all', vip]]);
-  t.same(found([], []), [], 'nodes may come in the other network');
+  t.same(found([], []), [], 'nodes may be discovered in the other network');
   for (const network of networks) Reflect.deleteProperty(network, 'dynamicrange');
   t.same(found([], []), [['all', vip]], 'also before there are nodes');
-  t.same(found([], [near, { node: 'compute', ip: '|.*(\\d+)|10.91.0.($1)|' }]), [], 'or be there');
-  t.same(found([{ node: 'compute', xcatmaster: '10.88.0.1' }]), [['all', vip]], 'that one is exchanged');
+  t.same(
+    found([], [near, { node: 'compute', ip: '|.*(\\d+)|10.91.0.($1)|' }]),
+    [],
+    'nodes are defined in the other network',
+  );
+  t.same(
+    found([{ node: 'compute', xcatmaster: '10.88.0.1' }]),
+    [['all', vip]],
+    "an xcatmaster with this node's address is replaced anyway",
+  );
   t.same(found([{ node: 'all', xcatmaster: vip }]), []);
   t.same(found([{ node: 'rack1', servicenode: 'sn1' }]), [], 'service nodes');
   t.same(found([{ node: 'rack1', xcatmaster: '10.88.0.9' }]), [], 'a server of their own');
-  t.same(found([], [near, { node: 'cn2', ip: '10.91.0.12' }]), [], 'that one may not reach the virtual address');
+  t.same(found([], [near, { node: 'cn2', ip: '10.91.0.12' }]), [], 'cn2 may not reach the virtual address');
 });
 
-test('names get the free priorities after the one that xCAT gives itself', async (t) => {
+test("new trust rules get the free priorities after xCAT's own rule", async (t) => {
   const policy = [
     { priority: '1', name: 'root', rule: 'allow' },
     { priority: '1.2', name: 'xcatmn', rule: 'trusted' },
@@ -128,7 +136,7 @@ test('names get the free priorities after the one that xCAT gives itself', async
   ]);
 });
 
-test('a rule that only allows is not enough', async (t) => {
+test('a host with only an allow rule still gets a trusted rule', async (t) => {
   t.same(missingTrust([{ priority: '1.3', name: 'mn1', rule: 'allow' }], ['mn1']), [{ priority: '1.4', name: 'mn1' }]);
 });
 
@@ -139,7 +147,7 @@ test('priorities stay between 1.2 and 2 as numbers, however many are taken', asy
   t.ok(given.every((priority) => priority > 1.2 && priority < 2));
 });
 
-test('the name servers of a site that leaves DNS to others stay, but for an address of this node', async (t) => {
+test("with external DNS, site.nameservers is kept except for this node's address", async (t) => {
   const site = (nameservers: string, externaldns: string) =>
     Object.entries({ master: vip, nameservers, externaldns }).map(([key, value]) => ({ key, value }));
   const wanted = (nameservers: string, externaldns: string, servicenode = '') =>

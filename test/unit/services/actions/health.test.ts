@@ -8,13 +8,13 @@ function problem(engine: string, host: string | undefined, cfgloc: string, datab
 
 const onVip = 'Pg:dbname=xcatdb;host=10.0.0.100|xcatadm|secret';
 
-test('xcatd on the database that cfgloc names', async (t) => {
+test('xcatd is healthy if it uses the database that cfgloc names', async (t) => {
   t.equal(problem('Pg', '10.0.0.100', onVip, 'postgresql'), undefined);
   t.equal(problem('mysql', '10.0.0.100', 'mysql:dbname=xcatdb;host=10.0.0.100|a|b', 'mariadb'), undefined);
   t.equal(problem('SQLite', undefined, '', 'sqlite'), undefined);
 });
 
-test("xcatd on another one: a passive node's tables, or the other node's server", async (t) => {
+test('xcatd on another engine or database host is reported as wrong-data', async (t) => {
   t.match(problem('SQLite', undefined, onVip, 'postgresql'), {
     id: 'wrong-data',
     message: /works on SQLite, expected postgresql/,

@@ -2,7 +2,7 @@ import { test } from 'tap';
 
 const lib = '../../../../lib';
 
-test('a publication of the running requests that has failed is repeated', async (t) => {
+test('publishing the running requests is retried after a failure', async (t) => {
   const stop = new AbortController();
   let attempts = 0;
   let rounds = 0;
@@ -17,5 +17,5 @@ test('a publication of the running requests that has failed is repeated', async 
     },
   });
   await trackRequests(stop.signal);
-  t.equal(attempts, 3, 'until it has succeeded, and no further');
+  t.equal(attempts, 3, 'retries stop after a success');
 });

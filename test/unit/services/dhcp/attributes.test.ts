@@ -72,7 +72,7 @@ test('site.externaldhcpservers=0 counts as unset, as it does for xCAT', async (t
   t.equal(interfacesFor(tables({ externaldhcpservers: '0' }), pair('br0', 'br0')), 'br0');
 });
 
-test('any other is corrected, and then stays', async (t) => {
+test('a value of site.dhcpinterfaces that fails on either host is corrected, idempotently', async (t) => {
   const cases = [
     ['', 'br0', '', 'br0'],
     ['', 'team0 eth1', 'team0 eth1', 'team0,eth1'],
@@ -117,7 +117,7 @@ test('mgtifname becomes the alias that xcatprobe finds, after Kea has been told 
   for (const mgtifname of ['', '!remote!eth0']) t.same(wrongInterfaces(tables({}, { mgtifname }), placement), []);
 });
 
-test("xcatprobe takes the host's address for the virtual one where that is the beginning of it", async (t) => {
+test("xcatprobe mistakes the host's address for the virtual address if it begins with the same text", async (t) => {
   const listing = (own: string) =>
     `1: lo    inet 127.0.0.1/8 scope host lo\\       valid_lft forever
 2: eth0    inet ${own}/24 scope global eth0\\       valid_lft forever
@@ -172,7 +172,7 @@ test('a value of site.dnsinterfaces that means the same on both hosts stays', as
     t.equal(dnsFor(value, pair('eth0 eth1', 'eth0 eth1')), undefined, value);
 });
 
-test('any other value of site.dnsinterfaces is corrected, and then stays', async (t) => {
+test('a value of site.dnsinterfaces that differs in meaning between the hosts is corrected, idempotently', async (t) => {
   const cases = [
     ['mn1|eth0', '', `${vip}|eth0`],
     ['MN1.xl.test|eth0;sn1|bond0', 'eth0 eth1', `${vip}|eth0;sn1|bond0`],

@@ -38,7 +38,7 @@ test("ISC: each network gets its own virtual address in place of the host's firs
     'has no server identifier for 10.0.0.0/24',
     'has no server identifier for 10.1.0.0/24',
   ]);
-  t.same(corrected(text), { text, faults: [] }, 'once is enough');
+  t.same(corrected(text), { text, faults: [] }, 'a second correction changes nothing');
 });
 
 test('a link without a virtual address stays as it is, and a network behind a relay gets the main address', async (t) => {
@@ -58,7 +58,7 @@ test("an administrator's own identifier stays, unless it is a comment", async (t
   t.match(corrected(commented).text, '\n    server-identifier 10.0.0.100;');
 });
 
-test('Kea: the same, as an option of the subnet; reservations keep their addresses', async (t) => {
+test('Kea: a subnet gets the virtual address and a server identifier option; reservations keep their addresses', async (t) => {
   const kea = (server: string, ...more: object[]) => {
     const options = [...more, { name: 'log-servers', data: server }];
     const reservations = [{ 'ip-address': '10.0.0.1', 'next-server': server }];
@@ -70,7 +70,7 @@ test('Kea: the same, as an option of the subnet; reservations keep their address
   t.same(corrected(text), { text, faults: [] });
 });
 
-test('Kea: a file with comments and includes keeps them, and an identifier of the site counts for all below it', async (t) => {
+test("Kea: comments and includes are kept, and the site's identifier applies to nested scopes", async (t) => {
   const option = '{ "name": "dhcp-server-identifier", "data": "10.0.0.100" }';
   const kea = (first: string, second: string) => `// ours
 { "Dhcp4": { <?include "/etc/kea/classes.json"?>

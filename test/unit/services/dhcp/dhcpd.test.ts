@@ -7,14 +7,14 @@ function usual(id: string, version: string): DhcpBackend {
   return distributionOf({ id, version, like: [] }).dhcp;
 }
 
-test('which DHCP server xCAT takes by itself, by distribution', async (t) => {
+test("the default DHCP server follows xCAT's choice for each distribution", async (t) => {
   const kea = ['rhel 10.0', 'rocky 10', 'almalinux 10.1', 'ol 10', 'ubuntu 22.04', 'ubuntu 24.04', 'ubuntu 26.04'];
   const isc = ['rhel 9.5', 'rocky 8.10', 'ubuntu 20.04', 'debian 12', 'debian 13', 'sles 15.6', 'frobix 99', 'frobix'];
   for (const name of kea) t.equal(usual(name.split(' ')[0] ?? '', name.split(' ')[1] ?? ''), 'kea', name);
   for (const name of isc) t.equal(usual(name.split(' ')[0] ?? '', name.split(' ')[1] ?? ''), 'isc', name);
 });
 
-test('site.dhcpbackend decides, in any capitals; auto and what xCAT does not know leave it to the distribution', async (t) => {
+test('site.dhcpbackend selects the server in any letter case; auto or an unknown value selects the default', async (t) => {
   const both = () => true;
   const chosen = (asked: string | undefined, dhcp: DhcpBackend) => chooseDhcp(asked, { name: 'X', dhcp }, both);
   t.strictSame(chosen('kea', 'isc'), { backend: 'kea' });
@@ -23,7 +23,7 @@ test('site.dhcpbackend decides, in any capitals; auto and what xCAT does not kno
     t.strictSame(chosen(asked, 'kea'), { backend: 'kea' }, `asked: ${asked}`);
 });
 
-test('where the one is not installed, the other is taken, and why is said', async (t) => {
+test('if the chosen DHCP server is not installed, the other is used, with a note', async (t) => {
   const only = (installed: DhcpBackend) => (backend: DhcpBackend) => backend === installed;
   const distribution = { name: 'rocky 10', dhcp: 'kea' } as const;
   t.match(chooseDhcp(undefined, distribution, only('isc')), {
@@ -34,11 +34,11 @@ test('where the one is not installed, the other is taken, and why is said', asyn
   t.strictSame(
     chooseDhcp('isc', distribution, () => false),
     { backend: 'isc' },
-    'with none of them nothing is gained',
+    'if neither is installed, the choice is unchanged',
   );
 });
 
-test('what xCAT wrote on one node serves on the other: the management node in place of its address, and hosts as they are', async (t) => {
+test('server addresses in a DHCP configuration are replaced, while ranges and host reservations are kept', async (t) => {
   const isc = (address: string) => `subnet 10.0.0.0 netmask 255.255.255.0 {
     next-server  ${address};
     option ntp-servers ${address},10.0.0.11;
@@ -72,7 +72,7 @@ test('a host on one line keeps its address and gets the new server, also where t
   t.equal(withServers(host('10.0.0.1', 'MN1'), servers), host('10.0.0.100', '10.0.0.100'));
 });
 
-test('named listens where the node has its addresses; other lists of hosts stay', async (t) => {
+test("after a move, listen-on gets the new node's addresses, and other address lists are kept", async (t) => {
   const conf = (address: string) => `options {
 \tlisten-on {
 \t\t127.0.0.1;

@@ -35,14 +35,14 @@ test('interfaces are matched by their networks, also where the names are swapped
   t.equal(moved('DHCPDARGS=eth0\n', mn1, node({ ens3: 0 })), 'DHCPDARGS="ens3"\n');
 });
 
-test('an interface that a node lacks is left out there, and comes back', async (t) => {
+test('an interface is omitted on a node that lacks it, and restored on moving back', async (t) => {
   const mn2 = node({ eth0: 0 });
   t.equal(moved('INTERFACES="eth0 eth1"\n', mn1, mn2), 'INTERFACES="eth0"\n');
   t.equal(moved(isc('eth0', 'eth1'), mn1, mn2, mn2, mn1), isc('eth0', 'eth1'));
   t.equal(moved('INTERFACES="eth1"\n', mn1, mn2), undefined, 'unless it is the only one');
 });
 
-test("Kea's list and subnets", async (t) => {
+test("interfaces are renamed in Kea's interface list and subnets", async (t) => {
   const kea = (interfaces: string[], ofSubnets: string[]) => ({
     interfaces,
     subnet4: ofSubnets.map((name) => ({ interface: name })),
@@ -51,7 +51,7 @@ test("Kea's list and subnets", async (t) => {
   t.same(JSON.parse(moved(text, mn1, node({ ens3: 0 })) ?? ''), kea(['ens3/10.0.0.100'], ['ens3', '']));
 });
 
-test('the note of the first release has no addresses to match by', async (t) => {
+test('interfaces recorded by the first release have no addresses, so they are matched by name only', async (t) => {
   t.equal(renamingFor({ interfaces: ['ens9'] }, mn1), undefined);
   t.equal(renamingFor({ interfaces: ['eth0'] }, mn1)?.names.size, 0);
 });

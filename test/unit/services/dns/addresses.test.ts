@@ -29,7 +29,7 @@ test('named sends from the virtual address of the network that a peer is reached
   );
 });
 
-test("the site's own statements get what they lack, and keep what they say", async (t) => {
+test("the site's server statements get the missing source options and keep their own", async (t) => {
   const own =
     'server 10.0.0.0/24 { notify-source 10.0.0.7; };\nserver 10.1.0.9 { keys { k; }; };\n// server 10.1.0.0/24 { };\n';
   const text = corrected(`options { query-source port 53; };\n${own}`).replaceAll(' /* xcatha */', '');
@@ -67,7 +67,7 @@ test('named also listens on a virtual address in a new network, if site.dnsinter
   t.same(interfaces('sn1|eth1'), []);
 });
 
-test('a second correction changes nothing, and without virtual addresses the original is back', async (t) => {
+test('the correction is idempotent, and is undone when there are no virtual addresses', async (t) => {
   const text = 'options {\n\tlisten-on {\n\t\t10.0.0.1;\n\t};\n};\nserver 10.0.0.9 { keys { k; }; }; # caf\xe9\n';
   const once = corrected(text);
   t.not(once, text);

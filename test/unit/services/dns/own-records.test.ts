@@ -9,7 +9,7 @@ function commands(soa: string, servers: readonly string[]): readonly string[] {
   return serverUpdates('xl.test.', recordsIn(answer.join('\n')), 'xcatmn.xl.test.', ['mn1', 'mn2'])[0]?.commands ?? [];
 }
 
-test('the host on which makedns made a zone gives way to this node; a secondary stays', async (t) => {
+test('this node replaces the host that ran makedns in the SOA and NS records, and a secondary is kept', async (t) => {
   t.same(commands('old.xl.test. root.old.xl.test.', ['old.xl.test.', 'sn1.xl.test.']), [
     'update add xl.test. 86400 SOA xcatmn.xl.test. root.xcatmn.xl.test. 8 1 2 3 4',
     'update add xl.test. 86400 NS xcatmn.xl.test.',
@@ -60,7 +60,7 @@ test("the SOA records change although the node's own records raise the serials f
   );
 });
 
-test('a zone that names this node needs nothing, in whatever domain', async (t) => {
+test('a zone that already names this node, in any domain, needs no update', async (t) => {
   t.same(commands('xcatmn.campus. root.xcatmn.campus.', ['xcatmn.campus.']), []);
 });
 

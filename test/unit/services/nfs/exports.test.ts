@@ -31,7 +31,7 @@ function share(paths: readonly string[]): void {
   rememberAttached('xcat-shareddata', { directory: '/shared', attachments });
 }
 
-test("a node's own files come back byte for byte after it has been active", async (t) => {
+test("a node's own exports files are restored byte for byte after it has been active", async (t) => {
   const roleState = node(t, { [more]: '"/srv/b\u00fccher" c(ro)\r\n' });
   const own = Buffer.from('# caf\xe9 \\\n/install a(ro) \\\n  b(rw) # $& \\\n/home d(rw)\n\n/install/x e', 'latin1');
   writeFileSync('/etc/exports', own);
@@ -51,7 +51,7 @@ test("a node's own files come back byte for byte after it has been active", asyn
   t.equal(readFileSync(more, 'utf8'), '"/srv/b\u00fccher" c(ro)\r\n');
 });
 
-test('edits of the active node follow; those of a passive node are reported', async (t) => {
+test('exports edited on the active node follow a failover, and those edited on a passive node are reported', async (t) => {
   const roleState = node(t, { '/etc/exports': '/install old\n', [more]: '' });
   await installExports(roleState);
   writeFileSync('/etc/exports', readFileSync('/etc/exports', 'utf8').replace(/^\/install old/m, '/install new'));
@@ -75,7 +75,7 @@ test('a path that is no longer shared gets its own line back', async (t) => {
   t.strictSame(exported(), ['/srv/b\u00fccher b']);
 });
 
-test("the node that goes on with xCAT alone keeps the management node's lines", async (t) => {
+test("after a removal, the node that keeps xCAT keeps the management node's exports", async (t) => {
   const roleState = node(t, { '/etc/exports': '/home d\n/install own\n' });
   await roleState.write('nfs-exports', { files: { '/etc/exports': ['/install shared\n'] } });
   await withdrawExports(places);
@@ -85,7 +85,7 @@ test("the node that goes on with xCAT alone keeps the management node's lines", 
   }
 });
 
-test('the last value of nfs.conf in the section counts', async (t) => {
+test('the last value in a section of nfs.conf and nfs.conf.d wins', async (t) => {
   node(t, {
     '/etc/nfs.conf': '[nfsdcld]\n# storagedir=/no\nstoragedir=/first\n[nfsdcltrack]\nstoragedir=/other\n',
     '/etc/nfs.conf.d/site.conf': '[ nfsdcld ]\r\n storagedir = "/last"\r\n',

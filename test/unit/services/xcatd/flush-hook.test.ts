@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { flushHookText } from '../../../../lib/services/xcatd/flush-hook';
 
-// The module runs in Perl, below the outline of xCAT's programs. What happens is printed in its order.
+// The module runs in Perl, inside minimal imitations of xCAT's programs that print each event in order.
 
 const xcatd = `
 sub send_response { my ($response, $socket) = @_; print "$socket: ", join(' ', sort keys %$response), map(" ($_)", @{ $response->{error} }), "\\n" }

@@ -3,7 +3,7 @@ import { policyObstacle } from '../../../../lib/services/xcatd/policy';
 
 const root = { priority: '2', name: 'root', rule: 'allow' };
 
-test('rules that let root in are no obstacle', async (t) => {
+test('a policy table that allows root is not reported', async (t) => {
   t.equal(policyObstacle([{ priority: '10', rule: 'deny' }, root]), undefined);
   for (const other of [{ name: 'alice' }, { commands: 'rpower' }, { disable: '1' }])
     t.equal(policyObstacle([{ priority: '1', rule: 'deny', ...other }, root]), undefined);

@@ -46,7 +46,7 @@ test('only values that the pair neither has nor had are refused', async (t) => {
   ]);
 });
 
-test('the journal loses what is retired, however the set-up was given it, and keeps the rest', async (t) => {
+test('retired values are removed from the journal in any notation, and the others are kept', async (t) => {
   const context = await retirement(t, { shares: ['/srv/a'], units: ['slurmctld'], extraVips: ['10.1.0.100'] });
   const after = journalAfter(context as never);
   t.strictSame(after.options, { ...options, shares: ['/srv/b'], units: ['munge'], extraVips: ['10.2.0.100,eth2'] });

@@ -6,7 +6,7 @@ import { formerReplacements } from '../../../../lib/xcat/references/addressing';
 const from = { ip: '10.0.0.10', hostname: 'xcatmn' };
 const to = { ip: '10.0.0.20', hostname: 'head' };
 
-test('only what changes is replaced', async (t) => {
+test('the former address and name are each replaced only if they change', async (t) => {
   t.same([...formerReplacements(from, { ...from, ip: to.ip }, 'site').keys()], ['10.0.0.10']);
   t.same([...formerReplacements(from, { ...to, ip: from.ip }, 'site').keys()], ['xcatmn', 'xcatmn.site']);
 });

@@ -10,8 +10,8 @@ import { machine } from '../../agents/machine';
 import { compiledProgram } from '../../support';
 import { sampleContext } from '../samples';
 
-/** A shared directory with a manifest, and a data step of mn1 that is taken back; returns whether the manifest is still there. */
-async function takenBack(t: Test, owner: object): Promise<boolean> {
+/** Undoes mn1's data step on a shared directory with this owner. Returns whether the manifest still exists. */
+async function manifestSurvivesUndo(t: Test, owner: object): Promise<boolean> {
   const top = t.testdir({ shared: { '.xcatha': { 'manifest.json': '{}' } }, state: {} });
   process.env.HA_RSCTMP = join(top, 'state');
   setSelfCommand(compiledProgram);
@@ -25,13 +25,16 @@ async function takenBack(t: Test, owner: object): Promise<boolean> {
   return existsSync(join(directory, '.xcatha', 'manifest.json'));
 }
 
-test('what is taken back is what this node has put there, not what a faster one has', async (t) => {
-  t.notOk(await takenBack(t, { node: 'mn1', state: 'held' }));
-  t.ok(await takenBack(t, { node: 'mn2', state: 'held' }));
-  t.ok(await takenBack(t, { node: 'mn2', state: 'released' }), 'also when that one has done');
+test('undoing the data step removes the manifest only if this node owns the data', async (t) => {
+  t.notOk(await manifestSurvivesUndo(t, { node: 'mn1', state: 'held' }));
+  t.ok(await manifestSurvivesUndo(t, { node: 'mn2', state: 'held' }));
+  t.ok(
+    await manifestSurvivesUndo(t, { node: 'mn2', state: 'released' }),
+    'also kept after the other node has released it',
+  );
 });
 
-test('a node that joins is told at once what would keep the management node from starting there', async (t) => {
+test('a joining node is refused at once if one of its paths cannot be attached', async (t) => {
   const top = t.testdir({ elsewhere: {}, own: {} });
   symlinkSync(join(top, 'elsewhere'), join(top, 'install'));
   const manifest = { layout: 1, set: 'set-1', database: 'sqlite', xcatVersion: '2.17.0', paths: [] } as const;

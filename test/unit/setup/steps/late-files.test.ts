@@ -78,7 +78,7 @@ for (const [title, before, after, shared, kept] of cases) {
   });
 }
 
-test('a script that was made executable is so in the copy', async (t) => {
+test('a late chmod is applied to the copy', async (t) => {
   const node = await firstNode(t);
   node.job('chmod 750 file');
   await node.attach();

@@ -5,17 +5,17 @@ import { unitsBefore } from '../../../../lib/setup/steps/services';
 import { Journal } from '../../../../lib/site/journal';
 import type { RemovalContext } from '../../../../lib/steps/step';
 
-/** What the set-up has noted of the services of a node on which xCAT ran by itself, all but its DNS. */
+/** The set-up's memo for a node that ran xCAT standalone, with named stopped. */
 const memo = { enabled: ['xcatd', 'isc-dhcp-server'], running: ['xcatd', 'isc-dhcp-server'], idle: ['named'] };
 
-function parting(takesData: boolean): RemovalContext {
+function removalContext(takesData: boolean): RemovalContext {
   const journal = { pastMemo: (id: string) => (id === 'services' ? memo : undefined), pastMemos: () => [] };
   return { journal, takesData, set: 'set-1', database: 'sqlite' } as unknown as RemovalContext;
 }
 
-test('where the data goes at a removal, nothing is stopped that the management node ran', async (t) => {
-  t.same(unitsBefore(parting(true)), { ...memo, idle: [] });
-  t.same(unitsBefore(parting(false)), memo, 'the other node is what it was before');
+test("a removal stops none of the management node's services on the node that takes the data", async (t) => {
+  t.same(unitsBefore(removalContext(true)), { ...memo, idle: [] });
+  t.same(unitsBefore(removalContext(false)), memo, 'the other node returns to its earlier state');
 });
 
 /** What a set-up of version 0.1.0 left on the first node, which moved its tables and has not got the data back. */

@@ -16,7 +16,7 @@ import { checked, goodLook, networkdLink, passiveLook } from '../../check/sample
 
 const soon = () => Deadline.in(60_000);
 
-test('SELinux, now and after the next boot', async (t) => {
+test('the SELinux mode is determined for now and for the next boot', async (t) => {
   const enforce = '/sys/fs/selinux/enforce';
   const config = '/etc/selinux/config';
   const cases: readonly [files: Record<string, string>, isEnforcing: boolean, atBoot?: string][] = [
@@ -82,7 +82,7 @@ test("files older than their deb package are found, and the site's own changes a
   t.strictSame(await outdatedFiles('debian'), outdated);
 });
 
-test('the same with rpm', async (t) => {
+test("files older than their rpm package are found, and the site's own changes are not", async (t) => {
   const lines = packaged.map((file) => `${file.package} ${built} ${digest('sha256', 'new')} ${file.path}\n`);
   const rpm: Program = (args) =>
     args.includes('--all') ? 'bash\nxcat\nxnba-undi\n' : `xcat ${built}  /install/postscripts\n${lines.join('')}`;
@@ -99,7 +99,7 @@ test('mariadb-upgrade is due after a new series, not after a new patch level', a
   t.equal(await pendingUpgrade('/data', context), undefined);
   server = '11.4.2';
   t.strictSame(await pendingUpgrade('/data', context), { server: '11.4', data: '10.11', command: 'mariadb-upgrade' });
-  t.equal(await pendingUpgrade('/other', context), undefined, 'data that does not say');
+  t.equal(await pendingUpgrade('/other', context), undefined, 'data without mysql_upgrade_info');
 });
 
 test("MariaDB's version is also found where Enterprise Linux 8 has the server", async (t) => {
@@ -110,7 +110,7 @@ test("MariaDB's version is also found where Enterprise Linux 8 has the server", 
   });
 });
 
-test("Kea's DDNS package", async (t) => {
+test("Kea's DDNS package is reported as missing only if the site needs it", async (t) => {
   let site = '"dhcpbackend","kea",,\n"dnshandler","ddns",,\n';
   const mn1 = machine(t, {
     units: { xcatd: { processes: ['xcatd: SSL listener'] }, 'kea-dhcp4-server': { processes: ['kea-dhcp4'] } },
@@ -128,7 +128,7 @@ test("Kea's DDNS package", async (t) => {
   );
 });
 
-test('unattended upgrades', async (t) => {
+test('packages that unattended-upgrades may upgrade are listed, unless they are blacklisted', async (t) => {
   let dump = 'APT::Periodic::Unattended-Upgrade "0";\n';
   machine(t, { files: { '/usr/bin/unattended-upgrade': '' }, programs: { 'apt-config': () => dump } });
   const packages = ['corosync', 'pacemaker', 'mariadb'];
@@ -145,7 +145,7 @@ test('each command that opens the firewall has a line of its own, below the firs
   t.strictSame(remedyLines(remedy), ['open them:', '  firewall-cmd a', '  firewall-cmd b']);
 });
 
-test('what needs no action is ok', async (t) => {
+test('upgrade-unattended and vip-kept are ok when no action is required', async (t) => {
   const result = (look: Parameters<typeof checked>[0], id: string) => checked(look).find((one) => one.id === id);
   t.match(result(await goodLook({ unattended: { known: ['pacemaker'] } }), 'upgrade-unattended'), {
     state: 'ok',

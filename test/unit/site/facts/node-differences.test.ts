@@ -14,7 +14,7 @@ const node = (name: string, users: Record<string, number>, groups: Record<string
 });
 const owners = { users: [1001], groups: [] };
 
-test('accounts and their numbers, as /etc/passwd and /etc/group have them', async (t) => {
+test('account names and ids are parsed from /etc/passwd and /etc/group', async (t) => {
   t.strictSame(
     parseAccountIds('root:x:0:0:root:/root:/bin/sh\n# a:x:7:\n+nis::::\npostgres:x:104:110::/var:/bin/sh\n'),
     {
@@ -25,21 +25,21 @@ test('accounts and their numbers, as /etc/passwd and /etc/group have them', asyn
   t.strictSame(parseAccountIds('adm:x:4:syslog\nssl-cert:x:109:postgres\n'), { adm: 4, 'ssl-cert': 109 });
 });
 
-test('who owns something: each number once, root aside; images of compute nodes are not looked into', async (t) => {
+test('file owners are listed once each, without root, and root images are not searched', async (t) => {
   t.strictSame(parseOwners('33 33\n0 33\n1001 0\n33 33\nfind: odd words\n'), { users: [33, 1001], groups: [33] });
   t.strictSame(parseOwners(''), { users: [], groups: [] });
   t.match(ownersCommand(['/install'], 3).join(' '), /^find -H \/install -maxdepth 3 -name rootimg -prune -o /);
 });
 
-test('numbers that mean the same everywhere, or harm nobody, are no difference', async (t) => {
+test('ids that match on all nodes, or conflict with no account, are not reported', async (t) => {
   const same = [node('mn1', { deploy: 1001 }), node('mn2', { deploy: 1001 })];
   t.strictSame(accountDifferences(owners, same, '/shared'), []);
   t.strictSame(accountDifferences(owners, [node('mn1', {}), node('mn2', {})], '/shared'), [], 'unknown on both');
   const free = [node('mn1', { deploy: 1001 }), node('mn2', { other: 7 })];
-  t.strictSame(accountDifferences(owners, free, '/shared'), [], 'not there, and its number is free');
+  t.strictSame(accountDifferences(owners, free, '/shared'), [], 'the account is missing and its id is free');
 });
 
-test('another number: the account gets the same one, and what it has on its own disk', async (t) => {
+test('for an account with different ids, the advice aligns the id and chowns the local files', async (t) => {
   const found = accountDifferences(owners, [node('mn1', { deploy: 1001 }), node('mn2', { deploy: 1002 })], '/shared');
   t.strictSame(found, [
     {
@@ -49,7 +49,7 @@ test('another number: the account gets the same one, and what it has on its own 
   ]);
 });
 
-test('a number that is taken: the account gets one that is free on all nodes, and the shared files follow once', async (t) => {
+test('if the id is taken, the advice picks one that is free on all nodes and chowns the shared files once', async (t) => {
   const nodes = [node('mn1', { deploy: 1001 }), node('mn2', { ubuntu: 1001, deploy: 1002 })];
   const [found] = accountDifferences(owners, nodes, '/shared');
   t.match(found?.text, /is deploy on mn1 and ubuntu on mn2 \(deploy is 1002 there\)$/);
@@ -60,14 +60,14 @@ test('a number that is taken: the account gets one that is free on all nodes, an
   );
 });
 
-test('two accounts do not get the same number', async (t) => {
+test('the advice never gives two accounts the same id', async (t) => {
   const nodes = [node('mn1', { a: 1001, b: 1002 }), node('mn2', { b: 1001, a: 1002 })];
   const found = accountDifferences({ users: [1001, 1002], groups: [] }, nodes, '/shared');
   t.match(found[0]?.advice, /^on mn1: usermod -u 1003 a && .*; on mn2: usermod -u 1003 a /);
   t.match(found[1]?.advice, /^on mn1: usermod -u 1004 b && .*; on mn2: usermod -u 1004 b /);
 });
 
-test('a group of the system whose number another one has, where the group itself is missing', async (t) => {
+test('for a missing system group whose id is taken, the advice picks a free system id', async (t) => {
   const nodes = [node('mn1', {}, { tftp: 112 }), node('mn2', {}, { bind: 112, last: 998 })];
   const [found] = accountDifferences({ users: [], groups: [112] }, nodes, '/shared');
   t.match(found?.text, /^group 112, .* is tftp on mn1 and bind on mn2$/);
@@ -81,24 +81,24 @@ test('a group of the system whose number another one has, where the group itself
 const address = (nic: string, ip: string) => ({ nic, ip, prefix: 24 });
 const mn1 = { node: 'mn1', addresses: [address('eth0', '10.0.0.1'), address('eth1', '10.1.0.1')] };
 const mn2 = { node: 'mn2', addresses: [address('ens3', '10.0.0.2'), address('ens4', '10.1.0.2')] };
-const said = (dhcp: string, networks: string[] = []) => ({ dhcp, networks });
-const adviceFor = (dhcp: string) => interfaceDifferences(said(dhcp), [mn1, mn2], 'xcatmn')[0]?.advice;
+const configured = (dhcp: string, networks: string[] = []) => ({ dhcp, networks });
+const adviceFor = (dhcp: string) => interfaceDifferences(configured(dhcp), [mn1, mn2], 'xcatmn')[0]?.advice;
 
-test("what xCAT's tables say of interfaces: networks behind a relay have none here", async (t) => {
+test("interface names are read from xCAT's tables, except for networks behind a relay", async (t) => {
   const networks = [{ mgtifname: 'eth0' }, { mgtifname: '!remote!eth1' }, { mgtifname: 'eth0' }, {}];
-  t.strictSame(namedInterfaces([{ key: 'dhcpinterfaces', value: 'eth1' }], networks), said('eth1', ['eth0']));
-  t.strictSame(namedInterfaces([], []), said(''));
+  t.strictSame(namedInterfaces([{ key: 'dhcpinterfaces', value: 'eth1' }], networks), configured('eth1', ['eth0']));
+  t.strictSame(namedInterfaces([], []), configured(''));
 });
 
-test('nothing is different where each node has what is named for it', async (t) => {
+test('no difference is reported if each node has the interfaces named for it', async (t) => {
   for (const dhcp of ['mn1|eth0;mn2|ens3', 'mn1|eth0:noboot,eth1;MN2.example.org|ens3;service|bond0', '!remote!', '']) {
-    t.strictSame(interfaceDifferences(said(dhcp), [mn1, mn2], 'xcatmn'), [], dhcp);
+    t.strictSame(interfaceDifferences(configured(dhcp), [mn1, mn2], 'xcatmn'), [], dhcp);
   }
-  t.strictSame(interfaceDifferences(said('eth0'), [mn1, { ...mn1, node: 'mn2' }], 'xcatmn'), []);
+  t.strictSame(interfaceDifferences(configured('eth0'), [mn1, { ...mn1, node: 'mn2' }], 'xcatmn'), []);
 });
 
 test('the advice names the interface of each node that faces the same network', async (t) => {
-  t.strictSame(interfaceDifferences({ ...said('eth0'), dns: 'eth1' }, [mn1, mn2], 'xcatmn'), [
+  t.strictSame(interfaceDifferences({ ...configured('eth0'), dns: 'eth1' }, [mn1, mn2], 'xcatmn'), [
     {
       source: 'site.dhcpinterfaces',
       text: 'site.dhcpinterfaces names eth0, which has no address on mn2',
@@ -114,19 +114,21 @@ test('the advice names the interface of each node that faces the same network', 
   t.match(
     adviceFor('xcatmn|eth1;service|bond0'),
     /=mn1\|eth1;mn2\|ens4;service\|bond0'/,
-    'the name goes with the role',
+    'the virtual host name applies to both nodes',
   );
   t.match(adviceFor('eth7'), /=mn1\|INTERFACE;mn2\|INTERFACE'/);
 });
 
-test('without site.dhcpinterfaces the networks count', async (t) => {
-  const [found] = interfaceDifferences(said('', ['eth0']), [mn1, mn2], undefined);
+test('without site.dhcpinterfaces, networks.mgtifname is checked', async (t) => {
+  const [found] = interfaceDifferences(configured('', ['eth0']), [mn1, mn2], undefined);
   t.match(found, { text: /^networks\.mgtifname names eth0/, advice: /dhcpinterfaces=mn1\|eth0;mn2\|ens3/ });
 });
 
-test('a part may be for an address, and makedns takes only the first that is for its host', async (t) => {
+test('a site.dnsinterfaces entry may name a host by address, and only the first match applies', async (t) => {
   const lacking = (dns: string) =>
-    interfaceDifferences({ ...said('!remote!'), dns }, [mn1, mn2], 'xcatmn', '10.0.0.100').map(({ text }) => text);
+    interfaceDifferences({ ...configured('!remote!'), dns }, [mn1, mn2], 'xcatmn', '10.0.0.100').map(
+      ({ text }) => text,
+    );
   t.same(lacking('10.0.0.100|eth0'), ['site.dnsinterfaces names eth0, which has no address on mn2']);
   t.same(lacking('mn1|eth0;10.0.0.2|ens9'), ['site.dnsinterfaces names ens9, which has no address on mn2']);
   t.same(lacking('10.0.0.1|lo,eth0;10.0.0.2|ens3;bond0'), []);

@@ -27,7 +27,7 @@ const savedHosts: readonly (readonly [string, string, RegExp | undefined])[] = [
 ];
 
 for (const [form, text, evidence] of savedHosts) {
-  test(`/etc/hosts in upper case and with ${form}`, async (t) => {
+  test(`the name checks handle an /etc/hosts in upper case and with ${form}`, async (t) => {
     const good = await passiveLook();
     machine(t, { files: { '/etc/hosts': text } });
     const look = { ...good, names: { known: nameFacts(undefined) } };
@@ -36,7 +36,7 @@ for (const [form, text, evidence] of savedHosts) {
   });
 }
 
-test('/etc/hostname with a comment, and set.json with a BOM', async (t) => {
+test('/etc/hostname may have a comment, and set.json a BOM', async (t) => {
   const files = { '/etc/hostname': '# by the installer\r\nmn1\r\n', '/var/lib/xcatha/set.json': '\uFEFF{"set":"a"}' };
   machine(t, { files });
   t.equal(localSet(), 'a');
@@ -51,7 +51,7 @@ test('the set-up refuses a cfgloc that xCAT cannot read', async (t) => {
   );
 });
 
-test('such a cfgloc degrades a running xcat-db, keeps it from starting, and is a problem for check', async (t) => {
+test('a cfgloc with a BOM degrades a running xcat-db, fails its start, and is reported by check', async (t) => {
   const good = await passiveLook();
   const files = Object.fromEntries(['site', 'policy', 'nodelist'].map((table) => [`/etc/xcat/${table}.sqlite`, '']));
   const node = machine(t, { files });

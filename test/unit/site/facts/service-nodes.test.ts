@@ -12,7 +12,7 @@ const getent: Program = ([, name = '']) => addresses[name];
 const databaseAt = (host: string) => `<data>dbengine=Pg</data><data>dbhost=${host}</data>`;
 const denial = '<error>Permission denied for request</error>';
 
-test('the management node and its hosts are no service nodes, even if the table lists them', async (t) => {
+test('the management node and its hosts are not service nodes, even if the table lists them', async (t) => {
   machine(t, {
     files: { '/etc/corosync/corosync.conf': 'nodelist {\nnode {\nname: mn2\n}\n}\n' },
     programs: { getent, tabdump: () => '#node\n"service"', nodels: () => 'mn2\nsn1\nsn2\nxcatmn' },

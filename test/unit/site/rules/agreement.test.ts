@@ -23,7 +23,7 @@ const manifest: Manifest = {
 /** The versions of a node with this xCAT. */
 const of = (xcatVersion: string) => ({ xcatVersion, distribution: 'debian 12' });
 
-test('nodes can be added to those that are set up, and none is taken away', async (t) => {
+test('--nodes may add nodes, but may not omit one that is set up', async (t) => {
   const [one, both] = [
     { ...record, nodes: ['mn1'] },
     { ...record, node: 'mn2', nodes: ['mn1', 'mn2'] },
@@ -41,7 +41,7 @@ test('nodes can be added to those that are set up, and none is taken away', asyn
   t.equal(printed(nodesProblem)('mn1', undefined, [record]), undefined);
 });
 
-test("the virtual address does not take a node's name", async (t) => {
+test("the virtual host name must not be a cluster node's name or localhost", async (t) => {
   const of = (name: string) => printed(hostnameProblem)(name, '10.88.0.100', ['mn1', 'mn2'], '');
   t.equal(of('xcatmn'), undefined);
   t.match(of('mn2'), /is the name of the cluster node mn2/);
@@ -55,7 +55,7 @@ test('a name that /etc/hosts gives another address is refused', async (t) => {
   t.equal(
     of('# 10.88.0.7 xcatmn\n10.88.0.100 xcatmn\nfd00::7 xcatmn\n'),
     undefined,
-    'another family is none of its own',
+    'an IPv6 address for the name is not a conflict',
   );
   t.match(of('10.88.0.100 xcatmn\n10.88.0.7 xcatmn\n'), /the address 10\.88\.0\.7/, 'the resolver gives all of them');
   t.equal(
@@ -89,7 +89,11 @@ test('another database or layout is refused', async (t) => {
 test('another release of the distribution, or of the database server, is refused by name', async (t) => {
   const here = { xcatVersion: '2.17.0', distribution: 'debian 12', databaseVersion: '15' };
   t.same(printed(versionProblems)(here, here, 'mn1'), []);
-  t.same(printed(versionProblems)(here, { xcatVersion: '2.17.0' }, 'mn1'), [], 'an older xcatha did not say');
+  t.same(
+    printed(versionProblems)(here, { xcatVersion: '2.17.0' }, 'mn1'),
+    [],
+    'an older xcatha did not record these versions',
+  );
   t.same(printed(versionProblems)(here, { ...here, distribution: 'debian 13', databaseVersion: '17' }, 'mn1'), [
     'mn1 has the distribution debian 13, this node debian 12: install the same version on all nodes',
     'mn1 has the database server 17, this node 15: install the same version on all nodes',
@@ -98,9 +102,13 @@ test('another release of the distribution, or of the database server, is refused
   t.match(printed(versionProblems)(without, here, 'mn1'), [/mn1 has the database server 15, this node none/]);
 });
 
-test('a node whose clock is ahead has joined in the future', async (t) => {
-  t.same(printed(clockProblems)([record, { ...record, joined: 1000 }], 1000), [], 'the one that did not say so too');
-  t.same(printed(clockProblems)([{ ...record, joined: 1060 }], 1000), [], 'a minute is no harm');
+test('a join time in the future is reported as clock skew', async (t) => {
+  t.same(
+    printed(clockProblems)([record, { ...record, joined: 1000 }], 1000),
+    [],
+    'a record without a join time is accepted',
+  );
+  t.same(printed(clockProblems)([{ ...record, joined: 1060 }], 1000), [], 'one minute is tolerated');
   t.match(printed(clockProblems)([{ ...record, joined: 4600 }], 1000), [
     /^the clock of mn1 is at least 3600 s ahead .*chronyc makestep/,
   ]);

@@ -6,10 +6,10 @@ import { printed } from '../../support';
 const xfs = { device: '/dev/null', type: 'xfs', options: 'noatime' };
 const nfs = { device: 'filer:/xcat', type: 'nfs' };
 const mounted = (type: string) => parseMounts(`36 35 98:0 / /shared rw - ${type} /dev/mapper/xcat rw\n`);
-/** Whether the machine of the test has the agent is not what is tested. */
+/** Ignores whether resource-agents is installed on the test machine. */
 const ofMount = (problems: readonly string[]) => problems.filter((text) => !text.includes('resource-agents'));
 
-test('what is to be mounted by the cluster is mounted by hand first', async (t) => {
+test('the file system of --device must be mounted manually before the set-up', async (t) => {
   t.same(ofMount(printed(mountProblems)(xfs, '/shared', mounted('xfs'))), []);
   t.same(ofMount(printed(mountProblems)(nfs, '/shared', mounted('nfs4'))), []);
   t.match(ofMount(printed(mountProblems)(xfs, '/shared', [])), [
@@ -28,7 +28,7 @@ test('a device that this node does not have is refused, although something is mo
   );
 });
 
-test('no two nodes have a local file system mounted at once', async (t) => {
+test('for a single-node file system, the advice is to unmount it before mounting it on the other node', async (t) => {
   t.equal(remountAdvice(nfs, '/shared'), undefined);
   t.match(remountAdvice(xfs, '/shared'), /^before that, umount \/shared here, and there mount -t xfs /);
 });

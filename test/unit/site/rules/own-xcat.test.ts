@@ -8,7 +8,7 @@ import { outsidePlaces } from '../../../../lib/site/facts/unshared-paths';
 import { leftBehindProblem, remoteDatabaseProblem } from '../../../../lib/site/rules/own-xcat';
 import { printed } from '../../support';
 
-test('what a set-up takes, in a line of its plan', async (t) => {
+test('the plan summarises the adopted xCAT data in one line', async (t) => {
   const rows = { nodelist: 212, site: 40 };
   t.equal(
     inventoryText({ nodes: 212, rows, changed: '2026-12-16T17:02:11.000Z' }),
@@ -18,7 +18,7 @@ test('what a set-up takes, in a line of its plan', async (t) => {
   t.match(inventoryText(undefined), /cannot be told/);
 });
 
-test('a node whose own xCAT is clearly more than the shared one does not join by mistake', async (t) => {
+test('a node is refused if its own xCAT has many more nodes than the shared one', async (t) => {
   const problem = (own: number, shared: number) => printed(leftBehindProblem)(own, shared, '/shared', 'mn2');
   for (const [own, shared] of [
     [0, 0],
@@ -36,7 +36,7 @@ test('a node whose own xCAT is clearly more than the shared one does not join by
   t.match(problem(212, 3), /taken from mn2, 3: /);
 });
 
-test('what the site has put elsewhere is named: the copy does not have it', async (t) => {
+test('paths and links that lead outside the copied data are reported', async (t) => {
   const top = t.testdir({ install: { rhels9: {}, images: { own: {} }, file: '' }, data: { rhels8: {} } });
   const install = join(top, 'install');
   symlinkSync(join(top, 'data/rhels8'), join(install, 'rhels8'));
@@ -64,7 +64,7 @@ test('what the site has put elsewhere is named: the copy does not have it', asyn
   );
 });
 
-test("a database on another host is none of the cluster's", async (t) => {
+test('a database on another host is refused', async (t) => {
   const held = [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24, label: undefined }];
   const problem = (host: string) => printed(remoteDatabaseProblem)(host, { held, hosts: '' });
   t.match(problem('10.0.9.9'), /database is on 10\.0\.9\.9 .*move it to a server of this node/);
@@ -85,7 +85,7 @@ test('the password comes from a file, else from the variable that xCAT itself re
   t.end();
 });
 
-test('without one, or with one that is not safe or not possible, it is refused and not repeated', (t) => {
+test('a missing, exposed or invalid database password is refused without being echoed', (t) => {
   const refused = (file: string | undefined, env: Record<string, string>, words: RegExp) =>
     t.throws(() => databasePassword('postgresql', file, env), words);
   refused(undefined, {}, /needs a password .* --database-password-file FILE, or in the variable XCATPGPW/);

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { releaseFinding } from '../../../../lib/site/rules/cluster';
 
-test('Pacemaker before 2.0.5 is refused, and before 2.1.0 warned of', async (t) => {
+test('Pacemaker before 2.0.5 is refused, and before 2.1.0 gets a warning', async (t) => {
   for (const release of ['1.1.23-1.el7_9.1', '2.0.1', '2.0.4-6.el8_3.2-2deceaa3ae']) {
     t.match(releaseFinding(release, undefined), { severity: 'problem', evidence: /older than 2\.0\.5/ }, release);
   }

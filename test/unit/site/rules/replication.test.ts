@@ -39,7 +39,7 @@ async function answers(pair: Pair) {
   };
 }
 
-test('a pair in sync is well on both nodes', async (t) => {
+test('a pair in sync is reported as healthy on both nodes', async (t) => {
   for (const pair of [{}, { on: 'mn1' }, { drbd: 'Primary UpToDate Connected VerifyS UpToDate' }] as const) {
     const { code, text, json, wrong, move } = await answers(pair);
     t.same({ code, wrong, move }, { code: 0, wrong: [], move: 'to mn1' });
@@ -64,7 +64,7 @@ test('while the storage starts, status says that, and not that a synchronisation
 
 const disconnected = 'UpToDate Connecting Off DUnknown';
 
-test('status and check say "cannot fail over", and a move is refused', async (t) => {
+test('while replication prevents a takeover, status and check say "cannot fail over" and a move is refused', async (t) => {
   const cases: [Pair, RegExp][] = [
     [{ drbd: `Primary ${disconnected}` }, /r0 is disconnected/],
     [{ on: 'mn1', drbd: `Secondary ${disconnected}` }, /r0 is disconnected/],
@@ -93,7 +93,12 @@ test('status and check say "cannot fail over", and a move is refused', async (t)
     t.match(result('drbd-replication'), { state: 'problem', evidence: /^the management node cannot fail over: / });
     t.match(result('drbd-replication')?.evidence, why);
     t.match(move, why);
-    if (pair.drbd) t.notMatch(json.notes.join(), /configure delete|constraint delete/, 'fencing stays');
+    if (pair.drbd)
+      t.notMatch(
+        json.notes.join(),
+        /configure delete|constraint delete/,
+        'deleting the fencing constraint is not advised',
+      );
   }
 });
 
@@ -106,7 +111,7 @@ test('a host that joined without the agents is told that, and not only that DRBD
   for (const text of [json.notes[0], move]) t.match(text, /the last probe there found xcat-vip "not installed"/);
 });
 
-test('a state that cannot be read is not taken for a good one', async (t) => {
+test('an unreadable DRBD state is reported as unknown, and a move is refused', async (t) => {
   const { code, result, move, text } = await answers({ drbd: 'hangs' });
   t.equal(code, 1);
   t.match(text, /DRBD r0 state unknown/);
@@ -121,7 +126,7 @@ test('an active node that has lost its disk is reported, and may hand over', asy
   t.match(result('drbd-replication'), { state: 'problem', evidence: /^DRBD r0 has no disk on mn2/ });
 });
 
-test('a fail count of the storage has its own cleanup', async (t) => {
+test('for a fail count of the storage, the advice cleans up that resource', async (t) => {
   const count = '<nvpair id="n" name="fail-count-fs#start_0" value="INFINITY"/>';
   const { result } = await answers({ cib: (text) => text.replace('<nvpair id="score"', `${count}$&`) });
   t.match(result('group-failures'), { state: 'warning', advice: /resource cleanup fs$/ });
@@ -250,15 +255,15 @@ test('a pair whose fence-peer handler would fail is not ready, and can still be 
   }
 });
 
-test('a handler that works, or is never called, does not stand in the way', async (t) => {
-  const well: Pair[] = [
+test('a fence-peer handler that works, or is never called, does not affect readiness', async (t) => {
+  const healthy: Pair[] = [
     ignoring,
     { handler: 'fail_if_no_quorum=true', cib: ignoring.cib },
     { handler: oldHandler },
     { handler: `${oldHandler}\ncrmd=online`, cib: stamped },
     { cib: withoutClone, ...edit('fence-peer.sh', 'fence-peer.sh --master-id fs') },
   ];
-  for (const pair of well) {
+  for (const pair of healthy) {
     const { code, wrong } = await answers(pair);
     t.same({ code, wrong }, { code: 0, wrong: [] });
   }

@@ -14,7 +14,7 @@ test('--sbd needs no disk where the cluster has diskless SBD', async (t) => {
   t.throws(() => fencesOf({ sbd: true }, false), /--sbd: /);
 });
 
-test('a place outside the shared data is only a reminder on network storage', async (t) => {
+test('a path outside the shared data gets only a note if it is on network storage', async (t) => {
   const outside = { known: [{ namedBy: 'the site table', path: '/net/install', isRemote: true }] };
   t.match(resultOf('data-outside', await goodLook({ outside })), { state: 'ok', advice: /other node/ });
 });

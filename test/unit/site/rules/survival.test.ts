@@ -32,7 +32,7 @@ const withDevice = 'quorum {\n  device {\n    model: net\n  }\n}\n';
 const voting = '         0          1            Qdevice';
 const silent = '         0          0            Qdevice (votes 1)';
 
-test('whether mn1 keeps quorum when mn2 is lost, by the votes of the moment', async (t) => {
+test('the current votes determine whether mn1 keeps quorum when mn2 is lost', async (t) => {
   const cluster = await clusterOf();
   const tieBreaker = printed(2, 2, 'Quorate AutoTieBreaker');
   const cases: [string, string, RegExp][] = [

@@ -41,7 +41,7 @@ function cluster(t: Test) {
     '../../../../lib/pacemaker/corosync': { corosyncNodes: () => [{ name: 'mn1' }, { name: 'mn2' }] },
     '../../../../lib/host/programs/run': { run, runOk: run },
   });
-  /** Starts to sendRequest, and waits until the request is in the cluster. */
+  /** Calls sendRequest, and waits until the request is in the cluster. */
   const send = async (request: object) => {
     const answered: Promise<unknown> = channel.sendRequest('mn2', request);
     while (!properties.has(own)) await new Promise(setImmediate);
@@ -83,7 +83,7 @@ test('a request in the node attribute, which no ACL protects, only gets the advi
   });
 });
 
-test('an answer in the node attribute is not believed', async (t) => {
+test('an answer in the node attribute is ignored', async (t) => {
   const { send, properties, attributes } = cluster(t);
   const { answered } = await send({ name: 'look' });
   const [key] = partsOf(properties.get(own), 'request') as [Buffer];

@@ -5,7 +5,7 @@ import { hostMentions } from '../../../../lib/xcat/files/host-mentions';
 const hosts = new Map(['10.0.0.1', 'mn1'].map((host) => [host, '10.0.0.100']));
 const naming = 'logging host 10.0.0.1\n';
 
-test("the site's files that name a host", async (t) => {
+test("the site's files that mention a host are found", async (t) => {
   const top = t.testdir({
     install: {
       postscripts: {
@@ -39,5 +39,5 @@ test("the site's files that name a host", async (t) => {
   });
   const late = await search(0);
   t.strictSame(late.files, []);
-  t.ok(late.unsearched.includes(`${top}/tftp`), 'what it had no time for is named');
+  t.ok(late.unsearched.includes(`${top}/tftp`), 'paths not searched before the deadline are listed');
 });

@@ -27,11 +27,11 @@ const sources = [
   ...['/srv/site/reload.post', '/srv/always.sh', '/srv/motd', '/srv/shadow'],
 ];
 
-test('the sources of all clauses, each once, and no destination', async (t) => {
+test('the sources of all synclist clauses are listed once, without destinations', async (t) => {
   t.strictSame(synclistSources(synclist), sources);
 });
 
-test('the same however an editor saved the file', async (t) => {
+test("a BOM, CRLF and tabs do not change a synclist's sources", async (t) => {
   t.strictSame(synclistSources(`\uFEFF${synclist.replaceAll('\n', ' \r\n')}`), sources);
   t.strictSame(synclistSources(synclist.replaceAll(' ', '\t')), sources);
 });
@@ -50,7 +50,7 @@ test('an image may have several synclists, and a disabled one has none', async (
   ]);
 });
 
-test('the users of the policy table, without root and those who are denied or disabled', async (t) => {
+test('policyUsers omits root, and users whose rule denies or is disabled', async (t) => {
   const rows = [
     ...['root', 'alice', '*', '', '--help'].map((name) => ({ name, rule: 'allow' })),
     { name: 'bob', rule: 'deny' },

@@ -78,7 +78,7 @@ test('only the servers change: other bytes, modes and links stay', async (t) => 
   t.same(await find(), []);
 });
 
-test('an interrupted exchange is resumed', async (t) => {
+test('an interrupted replacement is resumed', async (t) => {
   const { find } = site(t);
   const stop = new AbortController();
   const progress = (text: string) => text.startsWith('boot file 3 ') && stop.abort();

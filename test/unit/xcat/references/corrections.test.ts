@@ -61,7 +61,7 @@ test('a host is found in every kind of column, of nodes and of groups', async (t
   );
 });
 
-test('other servers, expressions, disabled rows and what describes a host stay', async (t) => {
+test("other servers, regular expressions, disabled rows and a host's own attributes are not changed", async (t) => {
   t.same(
     corrected({
       ...nodes('mn2 all 10.88.0.2'),
@@ -107,7 +107,7 @@ test('the group all gets no xcatmaster when only /etc/hosts knows a node in anot
   t.same(corrected(tables), [`noderes cn1 xcatmaster=${vip}`, `noderes far2 xcatmaster=${secondVip}`]);
 });
 
-test("grub2 takes the host's own address for the keyword <xcatmaster>", async (t) => {
+test("for grub2 nodes, tftpserver=<xcatmaster> becomes the virtual address, since it would mean the host's own", async (t) => {
   const noderes = [
     { ...all, tftpserver: '<xcatmaster>', netboot: 'xnba' },
     { node: 'cn2', netboot: 'grub2-http' },
@@ -127,7 +127,7 @@ test('in a network without a virtual address nothing is changed, and it is repor
   ]);
 });
 
-test('all such nodes are named, as a range', async (t) => {
+test('all nodes that cannot be corrected are listed as a node range', async (t) => {
   const numbers = Array.from({ length: 130 }, (_item, index) => index + 1);
   const noderes = [all, { node: 'ib', netboot: 'pxe' }];
   const nodehm = numbers.map((number) => ({ node: `ib${number}`, conserver: 'mn1-ib' }));
@@ -193,7 +193,7 @@ test('a further address is entered for its network, and a removal takes it out',
   );
 });
 
-test('the rarer servers of the site table, and the storage of master images', async (t) => {
+test('hosts are also replaced in less common site attributes and in vmmaster.storage', async (t) => {
   const values = {
     sharedtftp: 'mn1',
     ddnsserver: '10.88.0.1',

@@ -18,7 +18,7 @@ test('boot servers are found in tables, boot files and DHCP, but not in comments
   t.same((await servers(tables, [top])).sort(), ['10.0.0.50', '10.0.0.51', '10.0.0.52', '10.0.0.53', '10.0.0.54']);
 });
 
-test('service nodes, name and time servers, gateways and disabled rows are none', async (t) => {
+test('service nodes, name and time servers, gateways and disabled rows do not count as boot servers', async (t) => {
   const tables = {
     nodelist: [{ node: 'sn1' }, { node: 'cn1', groups: 'rack1' }],
     nics: [{ node: 'sn1', nicips: 'ib0!10.0.0.23' }],

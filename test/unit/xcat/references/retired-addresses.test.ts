@@ -21,7 +21,7 @@ function changed(given: TableRows, after = rest): string[] {
   );
 }
 
-test('the successor is a virtual address in the network, else the own one, else the main one', async (t) => {
+test("a retired address is replaced by a virtual address in its network, else the host's own, else the main one", async (t) => {
   const successors = (address, after = rest) => Object.fromEntries(successionOf([address], after).exchange);
   t.same(successors({ ip: '10.88.0.101' }), { '10.88.0.101': vip });
   t.same(successors({ ip: secondVip, hostname: 'b' }), {

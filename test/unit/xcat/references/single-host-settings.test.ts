@@ -14,7 +14,7 @@ const placement = {
 } as const;
 const reported = (tables: TableRows) => oneHostSettings(tables, placement, new Map([['mn2', '10.88.0.2']]));
 
-test('lists of the site table', async (t) => {
+test('a list in the site table that names only one host is reported', async (t) => {
   const site = (key: string, value: string) => ({ site: [{ key, value }] });
   t.same(reported(site('dnsupdaters', '10.88.0.9, 10.88.0.1')), ['site.dnsupdaters names mn1 but not mn2']);
   t.same(reported(site('extntpservers', 'mn2.xl.test')), ['site.extntpservers names mn2 but not mn1']);
@@ -31,7 +31,7 @@ test('a policy rule for one host needs the same rule for the other', async (t) =
   t.same(reported({ policy: [rule, twin, { priority: '7', host: '*' }, { priority: '8', host: 'login1' }] }), []);
 });
 
-test('services of a management node that is defined as a service node', async (t) => {
+test('a servicenode setting that applies to only one host is reported', async (t) => {
   const servicenode = [{ node: '__mgmtnode', tftpserver: 'yes', ftpserver: 'no', ipforward: '1' }];
   const members = (...names: string[]) => ({
     servicenode,
