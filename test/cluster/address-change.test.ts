@@ -55,7 +55,7 @@ async function serves(t: Test, ip: string, name: string, where = node): Promise<
   t.match(await shell('lsxcatd -a; hostname', where), new RegExp(`dbhost=${ip}\n[^]*^${name}$`, 'm'));
 }
 
-test('without the request, and where it cannot work, another address is refused', async (t) => {
+test('a new address is refused without --change-address, if it is in use, or on the passive node', async (t) => {
   site = await Site.fresh('address-change', (line) => t.comment(line), {
     engine: 'postgresql',
     movedBy: 'setup',
@@ -98,7 +98,7 @@ test('an interrupted run is resumed, and nothing keeps the old address', async (
   t.match(await findings(), [/^nodes-agree: mn\d was last set up for xcatmn/]);
 });
 
-test('the other node follows, and takes over', async (t) => {
+test('the passive node adopts the new address and takes over', async (t) => {
   const other = site.other(node);
   await other.run(['xcatha-setup'], limit);
   t.match(await node.run(change, limit), 'nothing to do');
@@ -108,7 +108,7 @@ test('the other node follows, and takes over', async (t) => {
   node = other;
 });
 
-test('the address changes alone', async (t) => {
+test('the address can be changed without the name', async (t) => {
   t.notMatch(await node.run(['xcatha-setup', '--change-address', '-v', oldIp], limit), /keep pointing|not updated/);
   await site.other(node).run(['xcatha-setup'], limit);
   await serves(t, oldIp, 'head');

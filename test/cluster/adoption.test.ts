@@ -15,9 +15,8 @@ import { image } from './netboot';
 import { Site } from './site';
 import { firstSurvey, type Survey, survey } from './survey';
 
-// A site in production adopts xcatha, and gives it up again. After each step its compute nodes boot, and all that it has made by hand is
-// still there, with no manual step in between.
-// With LAB_XCAT and LAB_QEMU=1, one of them is a virtual machine.
+// A production site adopts xcatha and later removes it. After each step its compute nodes boot and its manual changes are intact, without
+// any manual step in between. With LAB_XCAT and LAB_QEMU=1, one compute node is a virtual machine.
 const withQemu = Boolean(process.env.LAB_QEMU);
 setFileTimeout(withQemu ? 3_600_000 : 1_200_000);
 
@@ -80,7 +79,7 @@ test("a site in production, under its first host's own addresses", async (t) => 
   await qemuNodeBoots(t);
 });
 
-test('after the set-up', async (t) => {
+test('the set-up keeps all services and data', async (t) => {
   const plan = await active.run([...site.setupCommand, '--dry-run'], limit);
   t.match(plan, /keep the configuration of named: .*\/etc\/bind/);
   t.match(plan, /secondary name servers .* 10\.88\.0\.100/);
@@ -96,14 +95,14 @@ test('after the set-up', async (t) => {
   await nothingToReport(t);
 });
 
-test('after a move', async (t) => {
+test('a move keeps all services and data', async (t) => {
   const to = site.other(active);
   await to.run(['xcatha-failover', '--activate'], limit);
   await clusterServes(t, to);
   await nothingToReport(t);
 });
 
-test('after adding an address', async (t) => {
+test('adding an address keeps all services and data', async (t) => {
   const third = (node: LabNode) => node.address.replace('10.88.', '10.90.');
   for (const node of site.lab.nodes) await node.run(['ip', 'address', 'add', `${third(node)}/24`, 'dev', 'eth1']);
   const attributes = [
@@ -119,14 +118,14 @@ test('after adding an address', async (t) => {
   await nothingIsLost(t, site.lab.vip);
 });
 
-test('after retiring it', async (t) => {
+test('retiring the address keeps all services and data', async (t) => {
   await active.run(['xcatha-setup', 'retire', '--extra-vip', '10.90.0.100'], limit);
   await waitIdle(site);
   t.notMatch(await site.xcat(active, 'tabdump', 'networks'), '10.90.0.100');
   await nothingIsLost(t, site.lab.vip);
 });
 
-test('after a power cut', async (t) => {
+test('a failover after a power cut keeps all services and data', async (t) => {
   const lost = active;
   await lost.powerCut();
   await clusterServes(t, site.other(lost));
@@ -135,7 +134,7 @@ test('after a power cut', async (t) => {
   await waitIdle(site);
 });
 
-test('after the removal', async (t) => {
+test('the removal keeps all services and data', async (t) => {
   const remove = (node: LabNode) => node.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
   await workDuring(t, site, active, () => remove(active).then(() => active));
   await remove(site.other(active));
@@ -172,7 +171,7 @@ async function clusterServes(t: Test, node?: LabNode): Promise<void> {
 }
 
 async function nothingIsLost(t: Test, address: string): Promise<void> {
-  t.strictSame(await survey(site, active, address), before, 'the site serves and holds what it did');
+  t.strictSame(await survey(site, active, address), before, "the site's services and data are unchanged");
   await t.resolves(site.xcat(active, 'makedns', 'cn1'), 'makedns reaches the name server that the zones name');
 }
 
@@ -217,7 +216,7 @@ async function consoleServerIs(t: Test, names: readonly string[]): Promise<void>
   t.ok(names.includes(server ?? ''), `the console server of cn1 is ${server}`);
 }
 
-/** It runs on the active node alone, with all jobs so far, and gets one more. */
+/** Asserts that the scheduler runs only on the active node and has all earlier jobs, then adds a job. */
 async function schedulerRuns(t: Test): Promise<void> {
   for (const node of site.lab.nodes.filter((each) => each.hasPower())) {
     const { code } = await node.exec(['systemctl', 'is-active', scheduler.unit]);

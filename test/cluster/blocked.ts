@@ -44,7 +44,7 @@ const states: readonly Blocked[] = [
 ];
 
 export const blockedStories: Stories = {
-  'what blocks a failover is named, the move is refused, and the repair clears it': nameBlocked,
+  'status reports each obstacle to a failover, and a move is refused until it is repaired': nameBlocked,
 };
 
 async function nameBlocked(t: Test, site: Site): Promise<void> {

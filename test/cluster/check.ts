@@ -7,12 +7,9 @@ import { wholePicture } from './picture';
 import { quietSeeds, repairedSeeds, type Seed, sow } from './seeds';
 import type { Site, Stories } from './site';
 
-// xcatha-setup check and status on a real pair: green when all is well, and each defect under its own name.
+// xcatha-setup check and status on a running pair: a healthy pair passes, and each defect is reported by its own check.
 
-/**
- * No node of a lab ever sets the clock of the machine that the lab runs on. Of two nodes that fence each other, the lab's power
- * switch lets the first one live.
- */
+/** Checks that cannot pass in a lab: nodes never set the host's clock, and the lab's power switch decides a fencing race. */
 const notInLab = ['time-synchronised', 'fencing-tie'];
 
 /** Before the set-up nothing is a problem. */
@@ -23,16 +20,16 @@ export async function isFresh(t: Test, node: LabNode): Promise<void> {
   t.match(status.stdout, /^management node {2}none: the cluster has no group g-xcat/);
 }
 
-/** What both commands say of a running pair, by the stories' titles. */
+/** The scenarios for check and status, by test title. */
 export const checkStories: Stories = {
-  'a good pair is green on both nodes, and looking changes nothing': isGreen,
+  'check and status pass on both nodes of a healthy pair, and change nothing': isGreen,
   'each defect is named by its own check': nameDefects,
-  'defects that the cluster would repair, while it keeps its hands off': nameRepaired,
-  'storage that hangs is named, and nobody waits for it': nameHungStorage,
-  'a service that is not critical fails: degraded, in check and in status': nameDegraded,
-  'status tells of a move, on either node': tellMove,
-  'a parameter is changed, and status tells of the same move as before': keepMove,
-  'where no cluster runs, both say so': missCluster,
+  'in maintenance mode, check reports the defects that the cluster would repair': nameRepaired,
+  'check and status report hung storage without blocking': nameHungStorage,
+  'check and status report a failed non-critical service as degraded': nameDegraded,
+  'status reports the last move on both nodes': tellMove,
+  'a parameter change does not count as a move in status': keepMove,
+  'check and status report a stopped cluster': missCluster,
 };
 
 interface Pair {
@@ -56,7 +53,7 @@ async function isGreen(t: Test, site: Site): Promise<void> {
     );
     const before = await wholePicture(node);
     const result = await node.exec(['xcatha-setup', 'check']);
-    t.equal(result.code, 1, 'only what a lab cannot have');
+    t.equal(result.code, 1, "check warns of the lab's limitations");
     t.same(named(await check(node)), [], node.name);
     const status = await node.exec(['xcatha-setup', 'status']);
     t.equal(status.code, 0, status.stdout);
@@ -107,7 +104,7 @@ async function nameDegraded(t: Test, site: Site): Promise<void> {
   await active.run(['systemctl', 'start', 'apache2']);
   const well = async () => !(await active.exec(['xcatha-setup', 'status'])).stdout.includes('\ndegraded ');
   await waitUntil(well, 60_000, 'the same monitor says that all is well again');
-  t.same(named(await check(active)), [], 'what it said before does not stay');
+  t.same(named(await check(active)), [], 'the earlier finding is cleared');
   await active.run(['crm_resource', '--cleanup', '-r', 'xcat-network']);
 }
 
@@ -118,7 +115,7 @@ async function tellMove(t: Test, site: Site): Promise<void> {
     const report = JSON.parse(await node.run(['xcatha-setup', 'status', '--json'])) as Record<string, unknown>;
     t.match(report, { state: 'running', thisNode: node.name, activeNode: active.name, notes: [] });
     const { why, course } = await site.lastMove(node);
-    t.match(why, /^moved by an administrator/, 'nothing of it stands in the configuration any more');
+    t.match(why, /^moved by an administrator/, 'the cause is known after the constraint has been cleared');
     const events = ['asked', 'stopped', 'address', 'data', 'DNS', 'database', 'xcatd'];
     t.same(course.map(({ event }) => event).sort(), events.sort());
     const seconds = course.map((moment) => moment.seconds ?? Number.NaN);
@@ -151,18 +148,18 @@ async function missCluster(t: Test, site: Site): Promise<void> {
   const status = await standby.exec(['xcatha-setup', 'status']);
   t.equal(status.code, 2);
   t.match(status.stdout, /is unknown: the cluster does not answer on this node/);
-  t.same(named(await check(active)), ['cluster-nodes'], 'the other one misses it');
+  t.same(named(await check(active)), ['cluster-nodes'], 'the active node reports the offline node');
   await standby.run(['systemctl', 'start', 'corosync', 'pacemaker']);
   await site.lab.cluster.waitQuorate();
 }
 
-/** The checks that found something, but for what a lab cannot have, and for nodes-ready, which repeats the defects of minutes ago. */
+/** The ids of the checks with findings, except `notInLab` and nodes-ready, which repeats defects from minutes ago. */
 function named(rows: readonly Finding[]): string[] {
   const found = rows.filter(({ state }) => ['warning', 'problem', 'unknown'].includes(state)).map(({ id }) => id);
   return found.filter((id) => !notInLab.includes(id) && id !== 'nodes-ready');
 }
 
-/** The defect is found under its own name, beside what stands anyway, and is gone when it is undone. */
+/** Injects a defect and undoes it. Asserts that its check reports it, and no others except `seed.also` and `standing`. */
 async function isNamed(
   t: Test,
   site: Site,

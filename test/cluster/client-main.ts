@@ -2,7 +2,7 @@ import { promises as dns } from 'node:dns';
 import { connect } from 'node:tls';
 import { answerMs, type Message, type Reply } from './client';
 
-// The process that asks, on the network outside of the nodes: see client.ts.
+// The client process, which runs on the network outside the nodes. See client.ts.
 
 async function resolve({ server, patienceMs }: Message, name: string): Promise<string> {
   const resolver = new dns.Resolver({ timeout: patienceMs, tries: 1 });
@@ -11,14 +11,14 @@ async function resolve({ server, patienceMs }: Message, name: string): Promise<s
   return found.join('\n');
 }
 
-/** All that xcatd says to a request. */
+/** Returns xcatd's complete response to a request. */
 function request({ server, patienceMs }: Message, xml: string, credential?: string): Promise<string> {
   return new Promise((resolve) => {
     const identity = credential === undefined ? {} : { cert: credential, key: credential };
     const socket = connect({ host: server, port: 3001, rejectUnauthorized: false, ...identity });
     let answer = '';
     let isReached = false;
-    // Who is reached later has lost the first packet: the address was not there when it was asked for. What has come meanwhile counts.
+    // A slower connection lost its first packet, so the address was down. setImmediate lets a pending connect event count first.
     const reaching = setTimeout(() => setImmediate(() => isReached || socket.destroy()), patienceMs);
     const answering = setTimeout(() => socket.destroy(), patienceMs + answerMs);
     socket.on('connect', () => {

@@ -2,39 +2,36 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { Lab } from '../lab';
 
-/** What the client's process (client-main.ts) is asked to find out at the server. */
+/** A query that the client process (client-main.ts) sends to the server. */
 export type Question =
   | { readonly kind: 'resolve'; readonly name: string }
   | { readonly kind: 'request'; readonly xml: string; readonly credential?: string };
 
-/** A question as it goes to the process: its number comes back with the answer. */
+/** A message to the client process. The reply has the same number. */
 export interface Message {
   readonly number: number;
   readonly server: string;
   readonly question: Question;
-  /** How long the server has to be reached (ms). */
+  /** The connection timeout (ms). */
   readonly patienceMs: number;
 }
 
-/** What came of a question; empty where nobody answered. */
+/** The reply to a message. `answer` is empty if the server did not respond. */
 export interface Reply {
   readonly number: number;
   readonly answer: string;
 }
 
-/** How long xcatd has for its answer once it is reached (ms). */
+/** The timeout for xcatd's response after connecting (ms). */
 export const answerMs = 5000;
 
-/** The patience for a question whose answer a test asserts (ms). The default of one second is for polling. */
+/** The timeout for a query whose result a test asserts (ms). The default of one second is for polling. */
 export const generousMs = 60_000;
 
 /** What xCAT's policy lets everybody ask, without a certificate; the answer names the database engine (`dbengine=`). */
 const openRequest = '<xcatrequest><command>lsxcatd</command><arg>-d</arg></xcatrequest>\n';
 
-/**
- * A client of the management node on the network outside of the nodes. One process asks all its questions: a program started for each
- * would take the nodes' processor time away.
- */
+/** A client of the management node, outside the cluster. One process sends all queries, to leave CPU time for the nodes. */
 export class Client {
   #process: ChildProcess | undefined;
   #asked = 0;
@@ -52,7 +49,7 @@ export class Client {
     return (await this.#ask({ kind: 'request', xml: openRequest }, patienceMs)).includes('dbengine=');
   }
 
-  /** Has xcatd run a command for the owner of a credential (certificate and key in one PEM text). Whether it said that all went well. */
+  /** Runs an xCAT command with a credential (certificate and key in one PEM text). Returns whether it succeeded. */
   async command(words: readonly string[], credential: string): Promise<boolean> {
     const [command, ...args] = words;
     const xml = `<xcatrequest><command>${command}</command>${args.map((arg) => `<arg>${arg}</arg>`).join('')}</xcatrequest>\n`;
@@ -69,14 +66,14 @@ export class Client {
         this.#open.delete(number);
         resolve(answer);
       };
-      // The process says so itself, unless it has gone with its lab.
+      // The process reports timeouts itself, unless it has exited with its lab.
       const limit = setTimeout(settle, patienceMs + answerMs + 1000, '');
       this.#open.set(number, settle);
       client.send({ number, server: this.lab.vip, question, patienceMs } satisfies Message, () => undefined);
     });
   }
 
-  /** In the process namespace of the machine outside it ends with the lab, and by itself with us. */
+  /** Starts the process if needed. It runs in the outside machine's PID namespace, so it exits with the lab or with this process. */
   #running(): ChildProcess {
     if (this.#process?.connected) return this.#process;
     const program = [process.execPath, join(__dirname, 'client-main.js')];

@@ -21,11 +21,11 @@ test('a management node on two hosts whose corosync has a network of its own', a
   await site.waitServed();
 });
 
-test('a fencing device that refuses', (t) => haveFencingRefused(t, site));
+test('a fencing device that refuses leaves the node running', (t) => haveFencingRefused(t, site));
 
-test('the observer sees each part of the role that is on both nodes', (t) => seeConflicts(t, site));
+test('the observer detects an address, attached data or writers on both nodes', (t) => seeConflicts(t, site));
 
-test('Pacemaker alone bridges a short outage of the switch', async (t) => {
+test('without the retry timer, the group recovers from a short switch outage', async (t) => {
   await setRetry('false');
   const active = await site.waitActive();
   t.match((await active.exec(['xcatha-setup', 'status'])).stdout, /^retry timer +off /m);
@@ -36,7 +36,7 @@ test('Pacemaker alone bridges a short outage of the switch', async (t) => {
   await t.resolves(site.waitActive());
 });
 
-test('Pacemaker alone stays down after a long one', async (t) => {
+test('without the retry timer, the group stays stopped after a long switch outage', async (t) => {
   await Promise.all(site.lab.nodes.map((node) => node.cutNetwork()));
   await waitUntil(() => isGivenUp('xcat-vip'), limitMs, 'both nodes are banned');
   t.same(await site.holders(), [], 'no node holds the address without a link');
@@ -88,10 +88,10 @@ test('xcatd dies until both nodes are banned: it is retried', async (t) => {
   await active.run(['crm_resource', '--cleanup']);
 });
 
-test('a part of xcatd is suspended (SIGSTOP): a stop still ends xcatd in order', async (t) => {
+test('xcatd stops cleanly although a child process is suspended', async (t) => {
   const active = await site.waitActive();
   const invocation = () => active.run(['systemctl', 'show', '--value', '--property=InvocationID', 'xcatd']);
-  // The part has its name a moment after xcatd has begun to answer.
+  // The child process sets its title shortly after xcatd starts answering.
   const stopOne = ['pkill', '-STOP', '--oldest', '--full', '^xcatd: install monitor'];
   await waitUntil(async () => (await active.exec(stopOne)).code === 0, limitMs, "xcatd's install monitor runs");
   const before = (await invocation()).trim();
@@ -103,8 +103,8 @@ test('a part of xcatd is suspended (SIGSTOP): a stop still ends xcatd in order',
   await site.waitActive();
 });
 
-test('both hosts lose their power: nobody waits for the one that had the data', async (t) => {
-  // From there the group goes home after the boot.
+test('after both hosts lose power, the start does not wait for the former owner of the data', async (t) => {
+  // After the boot, the group then starts on the other, preferred node.
   if ((await site.waitActive()).name !== 'mn2') await site.move('mn2');
   await Promise.all(site.lab.nodes.map((node) => node.powerCut()));
   await Promise.all(site.lab.nodes.map((node) => node.boot()));
@@ -157,7 +157,7 @@ test('a damaged table is a permanent failure on both nodes, and DNS and DHCP kee
   await site.waitActive();
 });
 
-test('random faults', (t) => sufferRandomFaults(t, site));
+test('random faults break no invariant', (t) => sufferRandomFaults(t, site));
 
 test('the lab is taken down', async () => {
   await site.lab.down();
@@ -181,13 +181,13 @@ async function retryLog() {
   return (await Promise.all(site.lab.nodes.map((node) => journal(node, 'xcatha-retry')))).join('');
 }
 
-/** The cluster is told at once, as if its monitor had just come by. */
+/** Kills xcatd and reports the failure at once, to avoid waiting for the monitor. */
 async function killXcatd(node: LabNode): Promise<void> {
   await node.exec(['pkill', '-KILL', '-f', '^xcatd: ']);
   await node.exec(['crm_resource', '--fail', '--resource', 'xcat-services', '--node', node.name]);
 }
 
-/** Whether the cluster runs a resource nowhere, and will not by itself. */
+/** Whether a resource is stopped and the cluster has no start scheduled. */
 async function isGivenUp(resource: string): Promise<boolean> {
   const isStopped = async () =>
     (await site.lab.cluster.status())?.resources.find(({ id }) => id === resource)?.role === 'Stopped';

@@ -77,7 +77,7 @@ async function refusesWeakAccount(t: Test, site: Site): Promise<void> {
   t.match(await failedSetup(t, site, 'mariadb'), { code: 2, stderr }, 'with the server running');
   await node.run(['systemctl', 'stop', 'mariadb']);
   t.match(await failedSetup(t, site, 'mariadb'), { code: 1, stderr }, 'with the server stopped');
-  t.equal((await node.exec(['pgrep', '-x', 'mariadbd'])).code, 1, 'which it is again');
+  t.equal((await node.exec(['pgrep', '-x', 'mariadbd'])).code, 1, 'the server is stopped again');
   await node.run(['rm', '/root/.my.cnf']);
 }
 

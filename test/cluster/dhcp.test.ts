@@ -116,4 +116,4 @@ test('after a removal, DHCP names the remaining host', async (t) => {
   t.match(await networkAttributes(active), `gateway=<xcatmaster>\n    mgtifname=${bridges[active.name]}\n`);
 });
 
-test('the lab goes', () => site.lab.down());
+test('the lab is taken down', () => site.lab.down());

@@ -20,7 +20,7 @@ test('a pair with a mail alert', async (t) => {
   await home.run(['sh', '-c', commandsOfGuide(/^crm configure alert/)]);
 });
 
-test('where the move fails, the management node is back and is proven there', async (t) => {
+test('if the move fails, the drill verifies the services on the original node', async (t) => {
   await standby.run(['mv', '/opt/xcat', '/opt/xcat.away']);
   const { code, stdout } = await drill(home, '--force');
   t.equal(code, 1);
@@ -35,7 +35,7 @@ test('where the move fails, the management node is back and is proven there', as
   await home.run(['crm_resource', '--cleanup']);
 });
 
-test('run on the passive node, it finds a service that runs but does not serve', async (t) => {
+test('a drill from the passive node detects a service that runs but does not serve', async (t) => {
   const fault = '/etc/apache2/conf-enabled/fault.conf';
   await standby.writeFile(fault, 'Redirect 503 /install\n');
   const { code, stdout, stderr } = await drill(standby, '--json');

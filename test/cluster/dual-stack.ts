@@ -7,14 +7,14 @@ const ip6 = 'fd00:88::100';
 const id = 'xcat-vip6';
 const parameters = ['cidr_netmask=64', 'nic=eth0'];
 
-/** A second address is one more member of the group: it goes with the others, and can be taken away without them. */
+/** An IPv6 address that is added to the group moves with it, and can be removed without affecting the other members. */
 export async function tellDualStack(t: Test, site: Site): Promise<void> {
   const first = await site.waitActive();
   const daemon = await mainPid(first);
   const words = [`ip=${ip6}`, `hostname=${site.lab.vipHostname}`, ...parameters];
   await first.run(['pcs', 'resource', 'create', id, 'ocf:xcat:xcat-vip', ...words, '--group', 'g-xcat']);
   await hasBoth(t, site, first);
-  t.equal(await mainPid(first), daemon, 'xCAT has not noticed');
+  t.equal(await mainPid(first), daemon, 'xcatd was not restarted');
 
   const second = await site.move(site.other(first).name);
   await hasBoth(t, site, second);
@@ -23,7 +23,11 @@ export async function tellDualStack(t: Test, site: Site): Promise<void> {
   await second.run(['crm_resource', '--resource', id, '--set-parameter', 'target-role', '--meta', '-v', 'Stopped']);
   await waitUntil(async () => !(await holds(second)), 60_000, 'the second address is gone');
   await site.lab.cluster.waitActive('xcat-services');
-  t.equal((await second.run(['hostname'])).trim(), site.lab.vipHostname, 'the name stays with the first one');
+  t.equal(
+    (await second.run(['hostname'])).trim(),
+    site.lab.vipHostname,
+    'the host name stays while the IPv4 address runs',
+  );
   t.notMatch(await namesOn(second), ip6);
   t.match(await namesOn(second), `nameserver ${site.lab.vip}`);
   await second.run(['crm_resource', '--resource', id, '--delete-parameter', 'target-role', '--meta']);
@@ -45,7 +49,7 @@ async function hasBoth(t: Test, site: Site, node: LabNode): Promise<void> {
   for (const address of [site.lab.vip, ip6]) t.match(names, `nameserver ${address}`, 'both are name servers');
   t.match(await node.run(['getent', 'ahostsv6', site.lab.vipHostname]), ip6);
   const state = await node.run(['crm_mon', '--one-shot', '--inactive']);
-  t.notMatch(state, /degraded|FAILED|Failed Resource Actions/, 'and all is well');
+  t.notMatch(state, /degraded|FAILED|Failed Resource Actions/, 'no resource is failed or degraded');
 }
 
 async function holds(node: LabNode): Promise<boolean> {

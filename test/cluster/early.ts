@@ -3,9 +3,9 @@ import { waitUntil } from '../lab/processes';
 import { wholePicture } from './picture';
 import type { Site } from './site';
 
-// Set-ups on a database server that end early: each leaves the node as it was.
+// Set-ups with a database server that fail or are interrupted. Each must leave the node unchanged.
 
-/** What an administrator has in a server under the name that xCAT uses, and how it is seen. */
+/** Statements that create, drop and list a site's own account with the name that xCAT uses. */
 const accounts = {
   postgresql: {
     client: ['runuser', '-u', 'postgres', '--', 'psql', '-X', '-q', '-A', '-t', '-d', 'postgres', '-c'],
@@ -21,7 +21,7 @@ const accounts = {
   },
 } as const;
 
-/** The server has xCAT's account already: nobody takes that over. */
+/** The set-up refuses a server that already has xCAT's account. */
 export async function meetAccount(t: Test, site: Site): Promise<void> {
   const { server, name } = site.engine;
   if (!server || name === 'sqlite') throw new Error('a site with a database server has this story');
@@ -32,17 +32,17 @@ export async function meetAccount(t: Test, site: Site): Promise<void> {
   await node.run([...client, make]);
   const [theirs, before] = [await asked(), await wholePicture(node)];
   await t.rejects(site.setUp('mn1'), /already has xCAT's database or account/);
-  t.equal(await asked(), theirs, 'the account is still theirs, and there is no database');
-  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is what it was');
+  t.equal(await asked(), theirs, 'the account still exists, and no database was created');
+  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is unchanged');
   await node.run([...client, drop]);
 }
 
-/** MariaDB hangs while the tables move. What hangs does not hold an administrator who stops the set-up. */
+/** The set-up can be interrupted while MariaDB hangs during the migration. */
 export async function meetHungServer(t: Test, site: Site): Promise<void> {
   const node = site.lab.node('mn1');
   const before = await wholePicture(node);
   const server = (signal: string) => node.exec(['systemctl', 'kill', '-s', signal, 'mariadb']);
-  // In place of the program that makes the tables, once: the server hangs from then on.
+  // A one-time wrapper for chtab, which creates the tables. It suspends the server.
   const hanging = 'rm "$0"; systemctl kill -s STOP mariadb; touch /run/hangs; exec /opt/xcat/sbin/chtab "$@"';
   await node.writeFile('/usr/local/sbin/chtab', `#!/bin/sh\n${hanging}\n`, 0o755);
   const interrupt = async () => {
@@ -60,10 +60,10 @@ export async function meetHungServer(t: Test, site: Site): Promise<void> {
   );
   await server('CONT');
   await node.run(['xcatha-setup', 'rollback'], { timeoutMs: 120_000 });
-  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is what it was');
+  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is unchanged');
 }
 
-/** xCAT is on its server, which starts at boot, as xCAT's own program leaves it. The copy fails, when all has been stopped for it. */
+/** The copy fails after the services have been stopped. xCAT already uses a database server that is enabled at boot. */
 export async function meetFailedCopy(t: Test, site: Site): Promise<void> {
   const node = site.lab.node('mn1');
   const unit = site.engine.server?.unit ?? '';
@@ -73,11 +73,11 @@ export async function meetFailedCopy(t: Test, site: Site): Promise<void> {
   const failing = `#!/bin/sh\nsystemctl -q is-active xcatd && exec /usr/bin/rsync "$@"\nrm ${rsync}; echo no way >&2; exit 12\n`;
   await node.writeFile(rsync, failing, 0o755);
   await t.rejects(node.run(site.setupCommand, { timeoutMs: 300_000 }), /no way[\s\S]*the run has been rolled back/);
-  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is what it was, at the next boot too');
+  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is unchanged, including its enabled units');
   t.equal((await node.run(['systemctl', 'is-enabled', unit])).trim(), 'enabled');
 }
 
-/** The tables of SQLite are other bytes after a change and its undoing, and our own directory may stay, empty; everything else is the same. */
+/** The lines that differ. Ignores database files, whose bytes change despite a rollback, and an empty state directory. */
 function difference(before: string, after: string): string[] {
   const passing = /\.sqlite|xcatdb|\/root\/xcat-dbback|^\/var\/lib\/xcatha d /;
   const lines = (text: string) => text.split('\n').filter((line) => !passing.test(line));

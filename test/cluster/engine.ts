@@ -8,9 +8,9 @@ export type EngineName = (typeof engineNames)[number];
 /** What the tests know of a database engine on the machines of a profile. */
 export interface Engine {
   readonly name: EngineName;
-  /** xCAT's own word for it. */
+  /** The name that xCAT uses for the engine. */
   readonly word: string;
-  /** The paths that stand on the shared directory. */
+  /** The paths that are kept in the shared directory. */
   readonly paths: readonly string[];
   /** The server's unit and program; SQLite has none. */
   readonly server?: { readonly unit: string; readonly program: string };
@@ -19,7 +19,7 @@ export interface Engine {
 const words: Readonly<Record<EngineName, string>> = { sqlite: 'SQLite', postgresql: 'Pg', mariadb: 'mysql' };
 const common = ['/install', '/etc/xcat', '/root/.xcat', '/tftpboot'];
 
-/** An engine where things have these names. */
+/** Describes an engine with a profile's unit names and paths. */
 export function engineOf(name: EngineName, names: Names): Engine {
   const word = words[name];
   if (name === 'sqlite') return { name, word, paths: common };

@@ -161,7 +161,7 @@ test('addresses are added to a running pair, and no resource restarts', async (t
   for (const node of site.lab.nodes) t.same(await problemsOf(node), [], node.name);
 });
 
-test('they move with the management node', async (t) => {
+test('the additional addresses move with the group', async (t) => {
   const former = active;
   await former.run(['xcatha-failover', '--deactivate'], limit);
   active = await site.waitActive(site.other(former).name);
@@ -184,7 +184,7 @@ test('without a link in the second network the management node fails over', asyn
   await idle(active);
 });
 
-test('xcatha-failover starts and stops them without Pacemaker', async (t) => {
+test('xcatha-failover starts and stops the additional addresses without Pacemaker', async (t) => {
   for (const node of [site.other(active), active]) await node.run(['systemctl', 'stop', 'pacemaker'], limit);
   t.same(await held(active), []);
   await active.run(['xcatha-failover', '--activate'], limit);
@@ -197,7 +197,7 @@ test('xcatha-failover starts and stops them without Pacemaker', async (t) => {
   await idle(active);
 });
 
-test('a removal leaves none of them, in the cluster, on the host or in the tables', async (t) => {
+test('a removal deletes the additional addresses from the cluster, the host and the tables', async (t) => {
   await active.run(['xcatha-setup', 'remove'], limit);
   t.same(await held(active), []);
   const left =

@@ -9,8 +9,7 @@ import { serviceUnits } from './names';
 import { Roles } from './roles';
 import { members, Site } from './site';
 
-// The commands for a running pair: what check and status say of it, then xcatha-failover with Pacemaker, killed in the middle, where
-// the other node cannot, and without Pacemaker.
+// check, status and xcatha-failover on a running pair, including interrupted and failed moves, and moves without Pacemaker.
 setFileTimeout(1_700_000);
 
 let site: Site;
@@ -31,11 +30,11 @@ test('a management node on two hosts', async (t) => {
 
 for (const [title, tell] of Object.entries({ ...checkStories, ...blockedStories })) test(title, (t) => tell(t, site));
 
-test('--deactivate gives it to the other node, --activate takes it back', async (t) => {
+test('--deactivate moves the group to the other node, and --activate moves it back', async (t) => {
   active = await site.waitActive();
   const home = active;
   const plan = `crm_resource --ban --resource g-xcat --node ${home.name} --lifetime PT1H\ncrm_resource --clear --resource g-xcat --node ${home.name}\n`;
-  t.match(await failover(home, '-d', '--dry-run'), { code: 0, stdout: plan }, 'a plan is only told');
+  t.match(await failover(home, '-d', '--dry-run'), { code: 0, stdout: plan }, 'a dry run prints the commands');
   t.same(await moveConstraints(), []);
   const given = await failover(home, '--deactivate');
   t.equal(given.code, 0, given.stderr);
@@ -84,10 +83,10 @@ test('running requests are named and waited for; a download is reset by the move
   await t.resolves(download.untilReset());
 });
 
-test('from a node that is degraded: done means that the services answer, not that they are being started', async (t) => {
+test('a move from a degraded node returns only when the services answer', async (t) => {
   const home = active;
   await home.run(['systemctl', 'stop', site.names.conserver]);
-  // A monitor that has said so stays on record as pending when the group has left: crm_mon calls "Started" what is being started then.
+  // A degraded monitor stays recorded as pending after the group has moved. crm_mon then shows a starting resource as "Started".
   const degraded = async () =>
     /"xcat-services_monitor_60000"[^>]* rc-code="190"/.test(await home.run(['cibadmin', '-Q']));
   await waitUntil(degraded, 120_000, 'the deep monitor has said it');
@@ -97,7 +96,7 @@ test('from a node that is degraded: done means that the services answer, not tha
   active = await site.waitActive(site.other(home).name, 1000);
 });
 
-test('of two at once the second one leaves the first one alone', async (t) => {
+test('a second move is refused while the first is in progress', async (t) => {
   const home = active;
   const first = failover(site.other(home), '-a');
   // The move waits at its first stop. Once this node runs nothing, -d would have nothing to do.
@@ -125,17 +124,17 @@ test("an administrator's own move is left alone", async (t) => {
     code: 2,
     stderr: /another move of g-xcat away from .* crm resource clear g-xcat.*\[move-under-way\]\n$/,
   });
-  t.equal((await moveConstraints()).length, 1, 'it still stands');
+  t.equal((await moveConstraints()).length, 1, 'the ban is kept');
   await active.run(['crm_resource', '--clear', ...ban]);
 });
 
-test('killed in the middle, it goes on where it is run again', async (t) => {
+test('a killed move completes when the command is repeated', async (t) => {
   const leaving = active;
   const killed = failover(leaving, '-d');
   await waitUntil(async () => (await moveConstraints()).length > 0, 60_000, 'the cluster has been asked');
   await leaving.run(['pkill', '-9', '-x', 'xcatha-failover']);
   t.not((await killed).code, 0, 'it was killed');
-  t.strictSame((await moveConstraints()).length, 1, 'what it asked for still stands');
+  t.strictSame((await moveConstraints()).length, 1, 'its constraint remains');
   const again = await failover(leaving, '-d');
   t.equal(again.code, 0, again.stderr);
   active = await site.waitActive(site.other(leaving).name);
@@ -152,7 +151,7 @@ test('Ctrl-C clears the constraint', async (t) => {
   active = await site.waitActive();
 });
 
-test('what cannot be is refused in one line, and nothing changes', async (t) => {
+test('an impossible move is refused with one line, and nothing changes', async (t) => {
   await isRefused(t, ['-d', '-v', '10.88.0.9'], /10\.88\.0\.9 was given.*\[bad-option\]/);
   await active.run(['crm_standby', '--node', site.other(active).name, '--update', 'on']);
   await isRefused(t, ['-d'], /is in standby: .* \[no-other-node\]/);
@@ -162,7 +161,7 @@ test('what cannot be is refused in one line, and nothing changes', async (t) => 
   await active.run(['crm_attribute', '--name', 'maintenance-mode', '--delete']);
 });
 
-test('where the other node fails, the reason is told and the management node is back', async (t) => {
+test('if the start fails on the target, the reason is reported and the group returns', async (t) => {
   const other = site.other(active);
   await other.run(['mv', '/opt/xcat', '/opt/xcat.away']);
   const result = await failover(active, '-d');
@@ -188,13 +187,17 @@ test('without Pacemaker the agents are started in order and stopped in reverse',
   await roles.isManagementNode(t, first);
   t.match(await failover(first, '-a'), { code: 0, stdout: 'nothing to do: this node is the management node\n' });
 
-  // Its sign of life stands still: there are no monitors.
+  // Without monitors, the owner's heartbeat does not advance.
   for (const words of [[], ['--owner-is-off', 'mn3']]) {
     const held = await failover(second, '-a', ...words);
     t.match(held, { code: 2, stderr: /is owned by mn1.* --owner-is-off mn1 here \[owner-held\]\n$/ });
   }
   const refused = await failover(second, '-a', '--owner-is-off', 'mn1');
-  t.match(refused, { code: 1, stderr: /\[vip-taken\] .* \[agent-failed\]\n$/ }, 'never on both');
+  t.match(
+    refused,
+    { code: 1, stderr: /\[vip-taken\] .* \[agent-failed\]\n$/ },
+    'the address is not started on a second node',
+  );
   await roles.isStandby(t, second);
 
   const stopped = await failover(first, '-d');
@@ -211,7 +214,7 @@ function failover(node: LabNode, ...args: string[]) {
   return node.exec(['xcatha-failover', ...args], { timeoutMs: 300_000 });
 }
 
-/** The members whose action has passed, as they were told. */
+/** The members for which the output reports the action as passed, in order. */
 function passed(stdout: string, action: string): string[] {
   const lines = stdout.matchAll(new RegExp(` ${action} of (\\S+) \\[Passed\\]`, 'g'));
   return [...lines].map(([, member = '']) => member);

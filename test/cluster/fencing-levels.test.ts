@@ -34,7 +34,7 @@ test('pcs replaces a device, which leaves fence-xcatha alone in the level', asyn
   t.match(await standby.exec(['xcatha-setup', 'status']), { code: 1, stdout: `${active.name} cannot be fenced` });
 });
 
-test('its cable is pulled: the node does not count as fenced, and nothing takes over', async (t) => {
+test('with only fence-xcatha in the level, fencing of an isolated node fails and nothing takes over', async (t) => {
   // With this delay, the next attempt is still under way when the level is repaired.
   for (const [name = '', value = ''] of [
     ['tie_delay', '22s'],

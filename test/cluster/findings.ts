@@ -16,7 +16,7 @@ export async function check(node: LabNode): Promise<Finding[]> {
   return (JSON.parse(stdout) as Finding[]).filter((finding) => !('replacedBy' in finding));
 }
 
-/** What it calls a problem, or cannot find out. */
+/** The findings whose state is problem or unknown. */
 export async function problemsOf(node: LabNode): Promise<string[]> {
   return (await check(node))
     .filter(({ state }) => state === 'problem' || state === 'unknown')

@@ -2,7 +2,7 @@ import { setTimeout as setFileTimeout } from 'tap';
 import { blockedStories } from './blocked';
 import { tellLife } from './life';
 
-// Pacemaker 3, crmsh 5: what differs there shows in the set-ups, the moves and the return of a dead node.
+// Pacemaker 3 and crmsh 5. Their differences affect the set-up, moves and the rejoining of a failed node.
 setFileTimeout(1_500_000);
 
 tellLife({

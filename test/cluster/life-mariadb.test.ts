@@ -11,9 +11,9 @@ tellLife({
   movedBy: 'setup',
   without: ['certificates', 'set-up again', 'poweroff'],
   before: {
-    "the server has xCAT's account already": meetAccount,
-    'the server hangs while the tables move, and the set-up is stopped': meetHungServer,
-    'set up, killed in the middle, removed and set up again on the first node': async (t, site) => {
+    "the set-up refuses a server that already has xCAT's account": meetAccount,
+    'the set-up can be interrupted while the server hangs during the migration': meetHungServer,
+    'a killed set-up of the first node can be resumed, removed and repeated': async (t, site) => {
       const node = site.lab.node('mn1');
       await site.xcat(node, 'chtab', 'node=cn1', 'nodelist.comments=Küche 机房');
       const tables = await tablesOf(site, node);
@@ -21,9 +21,9 @@ tellLife({
       await setUpWithAKill(site, node);
       await removeAndServeAlone(t, site, node, tables);
       const accounts = ['mariadb', '-BNe', "SELECT host FROM mysql.user WHERE user = 'xcatadmin'"];
-      t.equal(await node.run(accounts), 'localhost\n', 'nobody else is let in any more');
+      t.equal(await node.run(accounts), 'localhost\n', 'only the local account is left');
       await clearSharedData(site, node);
-      await t.test('the copy fails', (t) => meetFailedCopy(t, site));
+      await t.test('a failed copy is rolled back', (t) => meetFailedCopy(t, site));
       await setUpAgain(t, site, node);
     },
   },

@@ -8,12 +8,12 @@ tellLife({
   engine: 'postgresql',
   attach: 'symlink',
   movedBy: 'setup',
-  // It begins where the server was enabled by itself: later, as the standby, that host must not start it at boot.
+  // Start on the host where the server was enabled. As the passive node, it must later not start the server at boot.
   words: ['--prefer', 'mn1'],
   without: ['certificates'],
   before: {
-    "the server has xCAT's account already": meetAccount,
-    'xCAT is on it, moved by its own program, and the copy fails': async (t, site) => {
+    "the set-up refuses a server that already has xCAT's account": meetAccount,
+    'after a migration with pgsqlsetup, a failed copy is rolled back': async (t, site) => {
       await site.moveToServer(site.lab.node('mn1'));
       await meetFailedCopy(t, site);
     },

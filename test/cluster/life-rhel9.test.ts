@@ -3,8 +3,7 @@ import { tellLife } from './life';
 import { labZone } from './lived-in';
 import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
 
-// Other units and paths, and pcs alone: no crmsh on the nodes. Red Hat's pg_hba.conf lets nobody in by password unless it is told
-// so, not at localhost either.
+// Red Hat's units and paths, with pcs and without crmsh. Its default pg_hba.conf allows no password login, even from localhost.
 setFileTimeout(1_700_000);
 
 let tablesOfOld = '';
@@ -32,7 +31,7 @@ tellLife({
     },
   },
   afterwards: {
-    'removed on the second node, then on the first, and set up again': async (t, site) => {
+    'the set-up can be repeated after its removal from both nodes': async (t, site) => {
       const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
       if ((await site.waitActive()).name !== 'mn2') await site.move('mn2');
       await removeAndServeAlone(t, site, mn2, await tablesOf(site, mn2));
@@ -41,18 +40,18 @@ tellLife({
         '10.88.0.80\n',
         "the site's zone has come along",
       );
-      // It did not before: Red Hat's package leaves that to the administrator.
+      // PostgreSQL was not enabled before: Red Hat's package leaves that to the administrator.
       const atBoot = await mn2.exec(['systemctl', 'is-enabled', 'xcatd', 'postgresql']);
       t.equal(atBoot.stdout, 'enabled\nenabled\n', 'xCAT and its database start at boot');
 
       await mn1.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
-      t.not((await mn1.exec(['test', '-e', '/etc/xcat/cfgloc'])).code, 0, 'the first node is on its tables of old');
+      t.not((await mn1.exec(['test', '-e', '/etc/xcat/cfgloc'])).code, 0, 'the first node uses its original tables');
       t.match(await site.xcat(mn1, 'lsxcatd', '-d'), /dbengine=SQLite/);
       t.equal(await tablesOf(site, mn1), tablesOfOld);
       await mn1.run(['systemctl', 'start', 'postgresql']);
       const left = 'SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles';
       const names = await mn1.run(['runuser', '-u', 'postgres', '--', 'psql', '-Atc', left]);
-      t.notMatch(names, /xcat/, 'nothing of ours is left');
+      t.notMatch(names, /xcat/, "xCAT's database and role are dropped");
       t.notMatch(await mn1.readFile('/var/lib/pgsql/data/pg_hba.conf'), /xcat/);
 
       await clearSharedData(site, mn2);

@@ -12,18 +12,18 @@ import { letServiceNodeIn, serviceNodeReads } from './service-node';
 import { members, Site, type SiteChoices, type Stories } from './site';
 import { Writer } from './writer';
 
-/** Chapters that a life can do without. */
+/** The tests that a lifecycle can omit. */
 type Chapter = 'set-up again' | 'certificates' | 'kill' | 'poweroff';
 
-/** On what a management node lives, and what it is spared. */
+/** The site's configuration, and the tests to omit or add. */
 export interface LifeOptions extends SiteChoices {
   readonly without?: readonly Chapter[];
-  /** What happens on the two fresh hosts, and at the end. */
+  /** Additional tests before the set-up and at the end. */
   readonly before?: Stories;
   readonly afterwards?: Stories;
 }
 
-/** The life of one management node, from two fresh hosts on. Each test goes on where the one before it ended. */
+/** Defines the lifecycle tests of a pair, starting from two fresh hosts. Each test continues from the previous one's state. */
 export function tellLife({ without = [], before = {}, afterwards = {}, ...choices }: LifeOptions): void {
   let site: Site;
   let observer: Observer;
@@ -70,16 +70,16 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
         '-t',
         other,
       ]);
-      t.equal(mistaken.code, 2, 'with another database than the one of the data it is refused');
+      t.equal(mistaken.code, 2, 'a different database engine is refused');
       t.match(mistaken.stderr, new RegExp(`holds a ${engine} data set, not ${other}: give --database ${engine}`));
-      t.equal(await wholePicture(node), before, `${node.name} after that`);
+      t.equal(await wholePicture(node), before, `${node.name} is unchanged after the refusal`);
     }
   });
 
-  chapter('certificates', 'new certificates of xCAT are those of both hosts', async (t) => {
+  chapter('certificates', 'certificates from xcatconfig -c survive a move', async (t) => {
     const before = await certificatesOf(active);
     await site.xcat(active, 'xcatconfig', '-c');
-    // In the place of a link they wait for a restart that takes them into the shared data.
+    // xcatconfig replaces a symbolic link with a directory, which the next restart moves into the shared data.
     const isShared = async () => {
       const there = await active.exec(['test', '/root/.xcat', '-ef', `${site.directory}/root/.xcat`]);
       return there.code === 0 && (await site.client.xcatAnswers());
@@ -94,14 +94,15 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     await roles.isManagementNode(t, active);
   });
 
-  test('an administrator moves it there and back', async (t) => {
+  test('a move to the other node and back keeps all writes', async (t) => {
     const home = active;
     if (engine !== 'sqlite') await letServiceNodeIn(t, site, active);
     active = await site.move(site.other(active).name);
     await site.waitServed();
     await roles.isManagementNode(t, active);
     await roles.isStandby(t, home);
-    if (engine !== 'sqlite') t.ok(await serviceNodeReads(site, active), 'a service node works on after the move');
+    if (engine !== 'sqlite')
+      t.ok(await serviceNodeReads(site, active), 'a service node still reads the database after the move');
     await site.xcat(active, 'chtab', 'key=story', 'site.value=written-on-the-other-node');
     active = await site.move(home.name);
     await site.waitServed();
@@ -115,13 +116,13 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
 
   if (profile === 'debian12' && engine === 'sqlite') {
     test('a parameter that needs no restart is changed without one', (t) => tellReload(t, site, active));
-    test('a group of the former shape gets the new one while it runs', async (t) => {
+    test('the set-up adds xcat-network to a running group without a restart', async (t) => {
       active = await tellUpgrade(t, site);
     });
-    test('what is degraded shows, and no longer than it is so', (t) => tellDegradation(t, site, active));
+    test('status reports a degraded service only until it recovers', (t) => tellDegradation(t, site, active));
   }
 
-  chapter('kill', 'what is killed with -9 comes back in place', async (t) => {
+  chapter('kill', 'a killed daemon is restarted on the same node', async (t) => {
     const { server } = site.engine;
     if (server) {
       await comesBack(t, server.unit);
@@ -162,7 +163,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     const since = observer.now();
     await back.boot();
     await site.lab.cluster.waitQuorate();
-    // By itself, before the cluster started there.
+    // The node cleans up at boot, before the cluster starts.
     await roles.isStandby(t, back);
     for (const member of members) {
       await waitUntil(async () => (await probeResult(back, member)) !== undefined, 120_000, `${member} was probed`);
@@ -181,7 +182,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     active = await site.waitActive(site.other(leaving).name);
     await site.waitServed();
     await roles.isManagementNode(t, active);
-    t.equal(site.lab.fencings().length, before, 'nobody was fenced for it');
+    t.equal(site.lab.fencings().length, before, 'no node was fenced');
     t.match(await site.lastMove(active), {
       from: leaving.name,
       why: /was shut down cleanly/,
@@ -193,14 +194,14 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
   });
 
   if (engine !== 'sqlite') {
-    test('the password of the database is nowhere to be seen', async (t) => {
+    test('the database password is not exposed on either node', async (t) => {
       for (const node of site.lab.nodes) t.same(await secretSightings(node, site.secret), [], node.name);
     });
   }
 
-  test('all the while the address and the data were on one node at most', async (t) => {
+  test('the address and the data were never on both nodes', async (t) => {
     await observer.end();
-    t.ok(observer.sights.length > 30, `${observer.sights.length} looks`);
+    t.ok(observer.sights.length > 30, `the observer took ${observer.sights.length} samples`);
     t.same(observer.conflicts(), []);
   });
 
@@ -222,7 +223,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
   }
 }
 
-/** xCAT's authority and the certificate of root that it has signed, as sums; throws when it has not. */
+/** The checksums of xCAT's CA certificate and root's client certificate. Throws if the CA has not signed the latter. */
 function certificatesOf(node: LabNode): Promise<string> {
   const [authority, client] = ['/etc/xcat/ca/ca-cert.pem', '/root/.xcat/client-cred.pem'];
   return node.run(['sh', '-ec', 'openssl verify -CAfile "$1" "$2"; sha256sum "$1" "$2"', 'sh', authority, client]);

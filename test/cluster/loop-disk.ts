@@ -36,7 +36,7 @@ WantedBy=multi-user.target
     return new LoopDisk(file, device);
   }
 
-  /** Shows `look` what a power cut would leave now: a copy of the disk, which lacks what is only in the page cache. */
+  /** Calls `look` with a copy of the disk as a power cut would leave it: without the data that is only in the page cache. */
   async afterPowerCut<T>(look: (directory: string) => T): Promise<T> {
     const [copy, directory] = [`${this.file}.copy`, `${this.file}.mounted`];
     const writes = () =>

@@ -7,7 +7,7 @@ import type { Site } from './site';
 const wrapper = '/usr/local/sbin/rsync';
 const log = '/root/meanwhile.log';
 
-/** In /install and in the table site, once the last of xCAT's own paths has been copied. It logs whether DNS answers. */
+/** An rsync wrapper that changes /install and the site table after each pass, and logs whether DNS answers. */
 const work = (name: string) => `#!/bin/sh
 /usr/bin/rsync "$@" || exit
 case "$*" in *--dry-run*) exit;; *--delete*/tftpboot/\\ *) ;; *) exit;; esac

@@ -1,6 +1,6 @@
 import type { ProfileName } from '../lab';
 
-/** What the machines of a profile call the things that the tests look at. */
+/** The unit names and paths of a profile. */
 export interface Names {
   /** Units of the services behind xcatd. */
   readonly named: string;
@@ -17,7 +17,7 @@ export interface Names {
   readonly shell: 'crm' | 'pcs';
 }
 
-/** A database server: its unit, its program as ps shows it, and the paths that stand on the shared directory. */
+/** A database server's unit, process name and shared paths. */
 export interface ServerNames {
   readonly unit: string;
   readonly program: string;

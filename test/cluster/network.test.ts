@@ -10,7 +10,7 @@ import { allowStrangers, askForAddress, learnLate } from './late';
 import { Observer } from './observer';
 import { Site } from './site';
 
-// Compute nodes need DNS and DHCP, and seldom xCAT: neither waits for the other's troubles. DHCP is Kea here.
+// Failures of DNS or DHCP must not interrupt xCAT, and vice versa. The DHCP server is Kea.
 setFileTimeout(900_000);
 
 /** Where Debian's name server keeps zones that change. */
@@ -84,7 +84,7 @@ test('the name server dies six times: xCAT answers throughout', async (t) => {
   t.equal((await site.waitActive()).name, active.name, 'nothing has moved');
 });
 
-test('upgrades on the passive node: DHCP does not start, and a package that Kea needs is missed', async (t) => {
+test('on the passive node, an upgrade cannot start DHCP, and check reports a missing Kea package', async (t) => {
   const passive = site.other(active);
   await installPostscript(passive, 2021);
   for (const unit of ['kea-dhcp4-server', 'isc-dhcp-server']) {
@@ -161,7 +161,7 @@ test("the upgraded node reports xCAT's old files until its package is reinstalle
   t.match(await finding(active, 'upgrade-files'), /^ok/);
 });
 
-test('all the while the address was on one node at most', async (t) => {
+test('the address was never on both nodes', async (t) => {
   await observer.end();
   t.same(observer.conflicts(), []);
   await site.lab.down();

@@ -3,10 +3,10 @@ import type { LabNode } from '../lab';
 import { problemsOf } from './findings';
 import { Site } from './site';
 
-// Which nodes are set up, one after another.
+// Adding nodes with --nodes, one at a time.
 setFileTimeout(900_000);
 
-test('a node is added to those that were named first', async (t) => {
+test('a node can be added to --nodes later', async (t) => {
   const site = await Site.fresh('nodes-added', (line) => t.comment(line));
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   await setUp(site, mn1, '--nodes', 'mn1');
@@ -15,24 +15,24 @@ test('a node is added to those that were named first', async (t) => {
   await t.rejects(setUp(site, mn2), /--nodes was mn1 when the others were set up, without mn2: give --nodes mn1,mn2/);
   await setUp(site, mn2, '--nodes', 'mn1,mn2');
   t.notMatch(await barriers(mn2), /g-xcat-not-on/);
-  t.match(await setUp(site, mn1), /\d\/\d+ mn1 has joined/, 'the first one takes the longer list over');
+  t.match(await setUp(site, mn1), /\d\/\d+ mn1 has joined/, 'the first node adopts the extended list');
   t.match(await setUp(site, mn1), /^nothing to do/);
   await site.move('mn2');
   await site.waitServed();
   await mn2.run(['crm', 'configure', 'location', 'noway', 'g-xcat', '-inf:', 'mn1']);
-  // Until its first monitors have ended the management node counts as on its way.
+  // The group counts as starting until its first monitors have finished.
   await mn2.run(['crm_resource', '--wait', '--timeout=60'], { timeoutMs: 70_000 });
   const status = await mn2.exec(['xcatha-setup', 'status']);
   t.match(status.stdout, /the management node cannot fail over: mn1 is banned by the constraint noway/);
   t.equal(status.code, 1);
   await mn2.run(['crm', 'configure', 'delete', 'noway']);
-  await t.test('one with a new disk that crashed as the management node is named, cleaned, and joins', (t) =>
+  await t.test('a node with lost state and stale links is reported, and rejoins after a cleanup', (t) =>
     replaceDisk(t, site),
   );
   await site.lab.down();
 });
 
-/** The one that has joined last gets it. */
+/** Simulates the loss of local state on mn2, which joined last. */
 async function replaceDisk(t: Test, site: Site): Promise<void> {
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   const nodes = ['--nodes', 'mn1,mn2'];
@@ -50,7 +50,7 @@ async function replaceDisk(t: Test, site: Site): Promise<void> {
   await mn2.run(['systemctl', 'restart', 'xcatha-tidy']);
   await setUp(site, mn2, ...nodes);
   t.same(await problemsOf(mn2), []);
-  // As for a node that has come later, under a name of its own.
+  // Simulates a node that was added later under a new name.
   const rule = /"([\d.]+)","mn2"/.exec(await mn1.run(['/opt/xcat/sbin/tabdump', 'policy']))?.[1] ?? 'no rule';
   await mn1.run(['/opt/xcat/bin/rmdef', '-t', 'policy', '-o', rule]);
   t.match((await mn1.exec(['xcatha-setup', 'check'])).stdout, /policy-trust[^\n]*\n[^\n]*no policy rule trusts mn2/);

@@ -83,7 +83,7 @@ test('the commands run the version that the agents have, until xcatha-install re
   t.equal((await site.waitActive()).name, 'mn1');
 });
 
-test('it is removed only after the set-up, and leaves nothing', async (t) => {
+test('xcatha-install --remove is refused until the set-up is removed, and then leaves no files', async (t) => {
   t.match(await mn1.exec(['xcatha-install', '--remove']), { code: 2, stderr: /run xcatha-setup remove first/ });
   for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove'], limit);
   for (const node of [mn1, mn2]) {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Places, Site } from './site';
 
-/** What a client on the network saw at one moment; `at` is ms since the observer began. */
+/** One sample from a client on the network. `at` is in ms since the observer started. */
 export interface Sight {
   readonly at: number;
   readonly dns: boolean;
@@ -10,19 +10,19 @@ export interface Sight {
   readonly holders: readonly string[];
 }
 
-/** A moment at which two nodes had what only one of them may have. */
+/** A moment at which both nodes had the address or the data. */
 export interface Conflict extends Places {
   readonly at: number;
 }
 
-/** From one look at where the role is to the next. */
+/** The interval between checks for conflicts. */
 const everyMs = 500;
-/** From an answer to a client's next question; each question makes xcatd start a process. */
+/** The pause between a client's queries. xcatd forks for each query. */
 const askEveryMs = 800;
 
 /**
- * Watches a site from outside, as its users do: does the virtual address resolve names and answer for xCAT, and are the
- * address, and the data with whoever writes there, never on two nodes?
+ * Monitors a site from outside: whether DNS and xCAT answer at the virtual address, and whether the address, the attached data or its
+ * writers are ever on both nodes.
  */
 export class Observer {
   readonly sights: Sight[] = [];
@@ -38,11 +38,11 @@ export class Observer {
     private readonly onSight: (sight: Sight) => void,
   ) {}
 
-  /** Begins to watch; `onSight` is told of each look of a client. */
+  /** Starts monitoring, and passes each sample to the callback. */
   static watch(site: Site, onSight: (sight: Sight) => void = () => undefined): Observer {
     const observer = new Observer(site, onSight);
     observer.#done = Promise.all([observer.#look(), observer.#compare()]);
-    // Who ends the watch hears of it; where the lab goes down under it nobody does.
+    // end() reports errors. They are ignored if the lab is taken down first.
     observer.#done.catch(() => undefined);
     return observer;
   }
@@ -70,7 +70,7 @@ export class Observer {
     });
   }
 
-  /** By itself: where nobody answers, a client's questions take seconds. */
+  /** A separate loop, because client queries take seconds during an outage. */
   async #compare(): Promise<void> {
     while (this.#watching) {
       const places = this.site.places();
@@ -82,13 +82,13 @@ export class Observer {
     }
   }
 
-  /** Ends the watch. */
+  /** Stops monitoring. */
   async end(): Promise<void> {
     this.#watching = false;
     await this.#done;
   }
 
-  /** For how long after `since` a service was seen not to answer, ms: from the first to the last look without an answer, up to the next one with. */
+  /** The length of a service's outage after `since` (ms): from the first failed sample to the sample after the last failed one. */
   outage(service: 'dns' | 'xcat', since: number): number {
     const after = this.sights.filter((sight) => sight.at >= since);
     const first = after.find((sight) => !sight[service]);

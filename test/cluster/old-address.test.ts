@@ -53,7 +53,7 @@ test('the set-up takes the address over, and has nothing to change for the nodes
   await site.setUp('mn2');
   const active = await site.waitActive();
   await first.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });
-  t.strictSame(await survey(site, active, site.lab.vip), served, 'the site serves and holds what it did');
+  t.strictSame(await survey(site, active, site.lab.vip), served, "the site's services and data are unchanged");
 });
 
 test('the other host serves them under the same address, name and certificate', async (t) => {
@@ -61,7 +61,7 @@ test('the other host serves them under the same address, name and certificate', 
   await site.waitServed();
   await active.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });
   t.equal(await state(active), before);
-  t.strictSame(await survey(site, active, site.lab.vip), served, 'the site serves and holds what it did');
+  t.strictSame(await survey(site, active, site.lab.vip), served, "the site's services and data are unchanged");
   await boots(t);
   for (const node of site.lab.nodes) t.same(await problemsOf(node), [], node.name);
   const ids = ['tables-address', 'boot-files', 'certificates-name', 'policy-trust'];

@@ -53,7 +53,7 @@ test("xCAT's settings for directories and ports are followed", async (t) => {
     t.match(await outside(mn2), { state: 'ok' });
   });
 
-  await t.test('after a power cut the first node has it all', async (t) => {
+  await t.test('after a power cut, the first node has the new image and the DNS configuration', async (t) => {
     await mn2.run(['sh', '-c', `echo '// edited' >>${bindConfig}`]);
     const saved = `${site.directory}/.xcatha/luggage/service-named.json`;
     await waitUntil(async () => (await mn2.readFile(saved)).includes('// edited'), 120_000, 'site.bindconf is saved');

@@ -3,14 +3,13 @@ import type { LabNode } from '../lab';
 import { runInLostSession } from './lost-session';
 import { Site } from './site';
 
-// A management node with years of data is set up, on a file system that the cluster is to mount: nothing is lost of the data, and
-// nothing is altered.
+// A large management node is set up on a file system that the cluster mounts. No data may be lost or altered.
 setFileTimeout(900_000);
 
 const nodeCount = 10_000;
 const limit = { timeoutMs: 300_000 };
 
-/** What lies about on a management node: 20,000 files of all owners and modes, and all that is awkward to copy. */
+/** Creates 20,000 files with various owners and modes, including kinds that are hard to copy. */
 const makeData = `
 import os
 base = '/install/years'
@@ -53,7 +52,7 @@ let node: LabNode;
 let tree: string;
 let tables: string;
 
-/** A disk that both nodes see. Like a disk on a storage network it does not care who has it mounted. */
+/** A disk that both nodes see. Like a SAN disk, it does not prevent a second mount. */
 const disk = '/shared/disk';
 const mount = ['-t', 'ext4', '-o', 'loop', disk];
 
@@ -63,7 +62,7 @@ test('a management node with 20,000 files and 10,000 nodes', async (t) => {
   node = site.lab.node('mn1');
   for (const each of site.lab.nodes) {
     await each.run(['mkdir', '-p', site.directory]);
-    // What a container has none of, being no machine.
+    // Containers have no loop device nodes.
     await each.run(['mknod', '/dev/loop-control', 'c', '10', '237']);
     for (let number = 0; number < 8; number++) await each.run(['mknod', `/dev/loop${number}`, 'b', '7', `${number}`]);
   }
@@ -84,19 +83,23 @@ test('a management node with 20,000 files and 10,000 nodes', async (t) => {
   t.ok(tables.includes(`"n${nodeCount - 1}"`));
 });
 
-test('what the cluster is to mount is mounted by hand for the set-up', async (t) => {
+test('with --device, the set-up is refused until the device is mounted', async (t) => {
   const refused = await node.exec(site.setupCommand);
   t.match(refused, { code: 2, stderr: /nothing is mounted at \/srv\/xcat: .* mount -t ext4 -o loop \/shared\/disk/ });
   await node.run(['mount', ...mount, site.directory]);
 });
 
-test('killed in the middle of the copy, and run again', async (t) => {
+test('a set-up that is killed during the copy resumes and makes an exact copy', async (t) => {
   const copying = `${site.directory}/.xcatha/incoming/mn1/install/years/d100`;
   const script = `"$@" & while ! test -e ${copying}; do sleep 0.02; done; kill -9 $!; pkill -9 rsync; true`;
   await node.run(['sh', '-c', script, 'sh', ...site.setupCommand], limit);
   t.not((await node.exec(['test', '-L', '/install'])).code, 0, 'the node still works on its own data');
-  t.equal((await node.exec(['test', '-e', `${site.directory}/install`])).code, 1, 'half a copy is not in its place');
-  // What the storage has lost of it: neither size nor time tells.
+  t.equal(
+    (await node.exec(['test', '-e', `${site.directory}/install`])).code,
+    1,
+    'the partial copy is not at the final path',
+  );
+  // Corrupt a copied file without changing its size or time.
   await node.run(['python3', '-', `${copying}/../d000/f001`], { input: damage });
   const done = await node.run([...site.setupCommand, '--checksum'], limit);
   t.match(done, / are off until mn2 .*\n *before that, umount \/srv\/xcat here, and there mount -t ext4 /);
@@ -110,12 +113,12 @@ test('killed in the middle of the copy, and run again', async (t) => {
     tree,
     'the copy is the same in content, owners, modes, times, links, ACLs',
   );
-  t.equal(await treeOf('/install'), tree, 'what was there is as it was');
+  t.equal(await treeOf('/install'), tree, 'the original is unchanged');
   const used = await node.run(['du', '--block-size=1M', '--summarize', `${site.directory}/install/years/sparse`]);
-  t.ok(Number.parseInt(used, 10) < 10, 'what is sparse stays so');
+  t.ok(Number.parseInt(used, 10) < 10, 'a sparse file stays sparse');
 });
 
-test('in the cluster the tables are what they were', async (t) => {
+test('the tables are unchanged once the cluster runs xCAT', async (t) => {
   const other = site.lab.node('mn2');
   t.match(await other.exec(site.setupCommand), { code: 2, stderr: /move the storage here/ });
   await node.run(['umount', site.directory]);
@@ -124,7 +127,7 @@ test('in the cluster the tables are what they were', async (t) => {
   await other.run(['mv', '/opt/xcat', '/opt/xcat.away']);
   await other.writeFile('/root/get-xcat', '#!/bin/sh\nmv /opt/xcat.away /opt/xcat\n', 0o755);
   const joined = await other.run([...site.setupCommand, '--xcat-install', '/root/get-xcat'], limit);
-  t.match(joined, /xCAT is installed \[Passed\]/, 'what was missing there comes first');
+  t.match(joined, /xCAT is installed \[Passed\]/, 'the set-up installs the missing xCAT');
   node = await site.waitActive(undefined, 300_000);
   await site.waitServed();
   t.equal(await tablesOf(), tables);
@@ -140,7 +143,7 @@ test('the file system moves with the group', async (t) => {
   t.equal(
     (await former.exec(['pgrep', '--full', 'sleep 4242'])).code,
     1,
-    'nobody works on it on the other node any more',
+    'the process that used it on the former node was killed',
   );
   t.equal(await tablesOf(), tables);
   const isMounted = async (name: string) =>
@@ -161,7 +164,7 @@ test('a removal from a shell in /install outlives its terminal, and keeps the di
   await site.lab.down();
 });
 
-/** All below a directory, each side of it as one sum: times, owners, modes and links; contents; ACLs; extended attributes. */
+/** Checksums of a tree: one each for metadata, contents, ACLs and extended attributes. */
 async function treeOf(directory: string): Promise<string> {
   const parts = {
     'what is there': "find . ! -type d -printf '%p %y %m %U:%G %n %l %s %T@\\n' -o -printf '%p %m %U:%G\\n' | sort",
@@ -177,7 +180,7 @@ async function treeOf(directory: string): Promise<string> {
   return sums.join('\n');
 }
 
-/** The tables that the set-up has no business with. */
+/** The tables that the set-up must not change. */
 async function tablesOf(): Promise<string> {
   const names = ['nodelist', 'hosts', 'mac', 'nodetype', 'nodehm', 'ipmi'];
   const texts: string[] = [];

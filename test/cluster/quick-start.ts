@@ -26,7 +26,7 @@ export interface Distribution {
   readonly packageKind: 'deb' | 'rpm';
   /** The packages of Perl's drivers. */
   readonly drivers: Readonly<Record<'postgresql' | 'mariadb', string>>;
-  /** Asserts what the course relies on. */
+  /** Asserts the initial state that the tests rely on. */
   isAsInstalled(t: Test, node: LabNode): Promise<void>;
   /** Installs the package, which is in /shared, and creates the cluster. */
   install(site: Site): Promise<void>;
@@ -68,7 +68,7 @@ export function tellQuickStart(distribution: Distribution): void {
   /** The management node is `node`, and has `address`. */
   async function serves(t: Test, node: LabNode, address: string): Promise<void> {
     await nodeBoots(t, computeNodes, address);
-    t.strictSame(await survey(site, node, address), before.survey, 'the site serves and holds what it did');
+    t.strictSame(await survey(site, node, address), before.survey, "the site's services and data are unchanged");
     await resolvesOutsideNames(t, site, node, address, secondNetwork);
   }
 
@@ -152,7 +152,7 @@ export function tellQuickStart(distribution: Distribution): void {
     await becomesReady(t, mn1, mn2);
   });
 
-  test('after a power cut of the active node', async (t) => {
+  test('a power cut of the active node keeps all services and data', async (t) => {
     await reboot(mn2, quickStart('Test fencing')[1]);
     await clusterServes(t, mn2);
     t.strictSame(
@@ -161,7 +161,7 @@ export function tellQuickStart(distribution: Distribution): void {
     );
   });
 
-  test('after a move', async (t) => {
+  test('a move keeps all services and data', async (t) => {
     await becomesReady(t, mn2, mn1);
     await mn1.run(['xcatha-failover', '--activate'], limit);
     await clusterServes(t, mn1);
@@ -175,7 +175,7 @@ export function tellQuickStart(distribution: Distribution): void {
     for (const node of site.lab.nodes) await t.resolves(follow(node, quickStart('Check')[0]), node.name);
   });
 
-  test('after the removal', async (t) => {
+  test('the removal keeps all services and data', async (t) => {
     await observer.end();
     t.strictSame(observer.conflicts(), [], 'the address and the data were never on two nodes');
     for (const node of [mn1, mn2]) await node.run(['xcatha-setup', 'remove'], limit);

@@ -4,7 +4,7 @@ import { waitUntil } from '../lab/processes';
 import { Observer } from './observer';
 import type { Site } from './site';
 
-// What `make campaign` relies on, that a broken invariant would be seen, and the first few faults of one fixed seed.
+// Tests that `make campaign` would detect a broken invariant, and runs the first faults of one fixed seed.
 
 /** The observer sees each part of the role that is on both nodes. */
 export async function seeConflicts(t: Test, site: Site): Promise<void> {
@@ -39,7 +39,7 @@ export async function haveFencingRefused(t: Test, site: Site): Promise<void> {
 
 export async function sufferRandomFaults(t: Test, site: Site): Promise<void> {
   const seed = '2331';
-  t.comment(`make campaign SEED=${seed} has the same`);
+  t.comment(`reproduce with make campaign SEED=${seed}`);
   const campaign = await Campaign.begin(site);
   for (let number = 1; number <= 6; number++) {
     const { result, log } = await campaign.suffer(seed, number);

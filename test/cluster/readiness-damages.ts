@@ -78,10 +78,10 @@ const ofServers: Readonly<Record<EngineName, readonly Damage[]>> = {
   ],
 };
 
-/** The damage of one round is done together, by the round's title. */
+/** The faults by test title. Those of one test are injected together. */
 export function damagesFor(engine: EngineName): Record<string, readonly Damage[]> {
   return {
-    'packages, the firewall, disks and ports': [
+    'faults in packages, the firewall, disks and ports are reported until repaired': [
       {
         what: 'bind9 is removed',
         ...removed('/usr/sbin/named /usr/lib/systemd/system/named.service'),
@@ -167,7 +167,7 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^standby-ports: tcp port 3002 of xcatd is held by process \d+ \(perl, unit other\)/m,
       },
     ],
-    'accounts, libraries, versions, interfaces and the shared directory': [
+    'faults in accounts, libraries, versions, interfaces and the shared directory are reported until repaired': [
       {
         what: 'the account of a daemon is deleted',
         ...edited('/etc/passwd', "sed -i '/^bind:/d' /etc/passwd"),

@@ -5,7 +5,7 @@ import { wholePicture } from './picture';
 import { clearSharedData } from './removal';
 import { Site } from './site';
 
-// What xcatha-setup must refuse, each with its own words, and with the node left as it was.
+// What xcatha-setup must refuse. Each refusal has its own message and leaves the node unchanged.
 setFileTimeout(900_000);
 
 let site: Site;
@@ -16,25 +16,25 @@ test('two fresh hosts', async (t) => {
   node = site.lab.node('mn1');
 });
 
-test('the address is in use by another host', async (t) => {
+test('the set-up refuses an address that another host uses', async (t) => {
   const change = (verb: string) => site.lab.outside.run(['ip', 'address', verb, `${site.lab.vip}/24`, 'dev', 'eth0']);
   await change('add');
   await isRefused(t, site.setupCommand, /10\.88\.0\.100.*(in use|answers)/);
   await change('delete');
 });
 
-test('the shared directory is not there', async (t) => {
+test('the set-up refuses a missing shared directory', async (t) => {
   await isRefused(t, withWords(['-p', '/shared/nowhere']), /\/shared\/nowhere/);
 });
 
-test('the shared directory is not writable', async (t) => {
+test('the set-up refuses a read-only shared directory', async (t) => {
   await node.run(['mount', '--bind', site.directory, site.directory]);
   await node.run(['mount', '-o', 'remount,bind,ro', site.directory]);
   await isRefused(t, site.setupCommand, /\/shared\/xcat.*(writ|read-only)/i);
   await node.run(['umount', site.directory]);
 });
 
-test('xCAT is missing', async (t) => {
+test('the set-up fails if xCAT is missing or cannot be installed', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['mv', '/opt/xcat', '/opt/xcat.away']);
   await isRefused(t, site.setupCommand, /xCAT.*install/i);
@@ -52,7 +52,7 @@ test('xCAT is missing', async (t) => {
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-/** Wrong words, each after all that is right or in place of it; what is refused by a look at this very node and cluster. */
+/** Invalid arguments, most of which can only be detected by inspecting the node or the cluster. */
 const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] = [
   [['-i', 'eth7'], /eth7/],
   [['-v', '10.88.0.300'], /10\.88\.0\.300/],
@@ -85,7 +85,7 @@ const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] 
   [['--config', '/root/odd.conf'], /\/root\/odd\.conf line 1: unknown key colour/],
 ];
 
-test('wrong words of every kind: one line that says what, the exit code of a refusal, and nothing is changed', async (t) => {
+test('invalid arguments are refused with one line and exit code 2, and nothing changes', async (t) => {
   await node.run(['ln', '-sfn', '/nowhere', '/root/dangling']);
   await node.run(['ln', '-sfn', site.directory, '/root/linked']);
   await node.run(['ln', '-sfn', '/install/autoinst', '/root/inside']);
@@ -93,7 +93,7 @@ test('wrong words of every kind: one line that says what, the exit code of a ref
   await node.run(['touch', '/root/file']);
   await node.writeFile('/root/open.conf', 'nic = eth0\n', 0o666);
   await node.writeFile('/root/odd.conf', 'colour = red\n', 0o600);
-  // Each look at the whole node takes longer than the refusal.
+  // One snapshot for all cases, because it takes longer than a refusal.
   const before = await wholePicture(node);
   for (const [words, why] of wrongWords) {
     await t.test(words.join(' ').slice(0, 60), (t) => saysWhy(t, withWords(words), why, 2));
@@ -101,7 +101,7 @@ test('wrong words of every kind: one line that says what, the exit code of a ref
   t.equal(await wholePicture(node), before, 'the node is as it was');
 });
 
-test('what is required is asked for, all of it at once', async (t) => {
+test('all missing required options are reported together', async (t) => {
   const { code, stderr } = await node.exec(['xcatha-setup']);
   t.equal(code, 2);
   t.same(stderr.match(/--[a-z-]+ is required/g), [
@@ -111,7 +111,7 @@ test('what is required is asked for, all of it at once', async (t) => {
   ]);
 });
 
-test('at a terminal the plan is shown first; who does not say yes has changed nothing', async (t) => {
+test('on a terminal, the plan is shown first and nothing changes without confirmation', async (t) => {
   const before = await wholePicture(node);
   for (const answer of ['n', '']) {
     // script(1) gives it a terminal.
@@ -126,9 +126,9 @@ test('at a terminal the plan is shown first; who does not say yes has changed no
   t.equal(await wholePicture(node), before);
 });
 
-test('killed when the address was there: a look tells what would be taken back, then it is', async (t) => {
+test('rollback previews and undoes a set-up that was killed after adding the address', async (t) => {
   const hasAddress = `ip -o address show eth0 | grep -q ' ${site.lab.vip}/'`;
-  // The agent that has brought it runs on to its end.
+  // The agent that added the address runs to completion.
   const agentEnds = `while pgrep -f '[x]cat-vip start'; do sleep 0.05; done`;
   const script = `"$@" & while ! ${hasAddress}; do sleep 0.02; done; kill -9 $!; ${agentEnds}`;
   await node.exec(['sh', '-c', script, 'sh', ...site.setupCommand], { timeoutMs: 60_000 });
@@ -146,7 +146,7 @@ test('killed when the address was there: a look tells what would be taken back, 
   t.match(JSON.parse(await node.run([...rollback, '--json'])), { changed: false, error: null, takenBack: [] });
 });
 
-test('a power cut when the data was copied: xCAT is up after the boot, and what it is told since is not passed over', async (t) => {
+test('after a power cut, xCAT starts at boot and the set-up refuses to resume with the stale copy', async (t) => {
   const before = await site.xcat(node, 'tabdump', 'site');
   const run = node.exec(site.setupCommand).catch(() => undefined);
   const isCopied = async () => (await node.exec(['grep', '"links"', '/var/lib/xcatha/journal.json'])).code === 0;
@@ -157,14 +157,14 @@ test('a power cut when the data was copied: xCAT is up after the boot, and what 
   await waitUntil(() => site.lab.fencings().length > fencings, 60_000, 'the cluster has fenced it');
   await node.boot();
   await site.lab.cluster.waitQuorate();
-  t.equal(await site.xcat(node, 'tabdump', 'site'), before, 'as it was');
+  t.equal(await site.xcat(node, 'tabdump', 'site'), before, 'the site table is unchanged');
   await isRefused(t, site.setupCommand, /xCAT has been started on mn1 since its data was copied: .*rollback/, 2);
   await node.run(['xcatha-setup', 'rollback']);
   t.equal((await node.exec(['test', '-e', `${site.directory}/etc/xcat`])).code, 1, 'the copy is put aside');
   t.match(await site.xcat(node, 'lsxcatd', '-d'), /dbengine=SQLite/);
 });
 
-test('the plan for machines', async (t) => {
+test('--dry-run --json prints the plan and changes nothing', async (t) => {
   const before = await wholePicture(node);
   const plan = JSON.parse(await node.run([...site.setupCommand, '--dry-run', '--json'])) as {
     readonly steps: readonly { readonly id: string; readonly state: string; readonly plan: readonly string[] }[];
@@ -177,7 +177,7 @@ test('the plan for machines', async (t) => {
   t.equal(await wholePicture(node), before);
 });
 
-test('begun on the host without the data: it is told, and the host that has the data does not join', async (t) => {
+test('a set-up on the host without data warns, and the host with the data refuses to join', async (t) => {
   const wrong = site.lab.node('mn2');
   const told = JSON.parse(await wrong.run([...site.setupCommand, '--dry-run', '--json']));
   t.match(told, {
@@ -195,12 +195,12 @@ test('begun on the host without the data: it is told, and the host that has the 
   });
   await isRefused(t, site.setupCommand, /knows 1 node, .* mn2, none: .*remove on mn2\), .*--give-up-own-data/, 2);
   const joining = await node.exec([...site.setupCommand, '--give-up-own-data', '--dry-run']);
-  t.equal(joining.code, 0, 'unless it is told to');
+  t.equal(joining.code, 0, '--give-up-own-data allows the join');
   await wrong.run(['xcatha-setup', 'remove'], { timeoutMs: 180_000 });
   await clearSharedData(site, wrong);
 });
 
-test('the cluster runs xCAT already, as another resource', async (t) => {
+test('the set-up is refused if another resource already runs xcatd', async (t) => {
   // A unit that no node has, so that the cluster finds and stops nothing.
   const other = '<primitive id="old-mn" class="systemd" type="xcatd@old"/>';
   await node.run(['cibadmin', '--create', '--scope', 'resources', '--xml-text', other]);
@@ -212,16 +212,16 @@ test('the cluster runs xCAT already, as another resource', async (t) => {
   await node.run(['cibadmin', '--delete', '--scope', 'resources', '--xml-text', other]);
 });
 
-test('no fencing device, and nobody said --no-fencing', async (t) => {
+test('the set-up is refused without a fencing device or --no-fencing', async (t) => {
   await node.run(['crm', 'configure', 'property', 'stonith-enabled=false']);
   await node.run(['crm', 'configure', 'delete', 'fence-mn1', 'fence-mn2', '--force']);
   await isRefused(t, site.setupCommand, /fenc/i);
   await node.run(['crm', 'configure', 'property', 'stonith-enabled=true']);
 });
 
-test('begun on both nodes in the same moment, one goes first; nothing of it is taken back by the other', async (t) => {
+test('of simultaneous set-ups on both nodes, one goes first and the other does not undo its work', async (t) => {
   for (const each of site.lab.nodes) await each.run(['sh', '-c', ownFileSystem]);
-  // Whoever goes first has the data then.
+  // Either node may win, so both need data.
   await site.defineComputeNode(site.lab.node('mn2'), 'cn1', 11);
   const options = { timeoutMs: 180_000 };
   const fences = ['--fence', 'mn1=fence_lab', '--fence', 'mn2=fence_lab'];
@@ -250,7 +250,11 @@ test('begun on both nodes in the same moment, one goes first; nothing of it is t
   const active = await site.waitActive(undefined, 300_000);
   t.match(await active.run(['cibadmin', '--query', '--scope', 'constraints']), /g-xcat-prefers[^>]*node="mn2"/);
   await site.waitServed();
-  t.match(await site.xcat(active, 'tabdump', 'site'), `"master","${site.lab.vip}"`, 'its xCAT is told of the address');
+  t.match(
+    await site.xcat(active, 'tabdump', 'site'),
+    `"master","${site.lab.vip}"`,
+    'site.master is the virtual address',
+  );
   // The cluster starts them once it is done with the group.
   const started = async (device: string, on: string) =>
     new RegExp(`${device}\\s.*Started ${on}`).test(await node.run(['crm_mon', '-1r']));
@@ -258,7 +262,7 @@ test('begun on both nodes in the same moment, one goes first; nothing of it is t
   await waitUntil(() => started('fence-mn2', 'mn1'), 60_000, 'the device for mn2 is on mn1');
 });
 
-test('killed when all was done and not yet noted: nothing is taken back from the running management node', async (t) => {
+test('rollback does nothing if the set-up was killed just before completing its journal', async (t) => {
   const active = await site.waitActive();
   const file = '/var/lib/xcatha/journal.json';
   const { past, ...run } = JSON.parse(await active.readFile(file));
@@ -269,42 +273,42 @@ test('killed when all was done and not yet noted: nothing is taken back from the
 
   await active.writeFile(file, notNoted, 0o600);
   const plan = async () => JSON.parse(await active.run([...site.setupCommand, '--dry-run', '--json']));
-  t.match(await plan(), { changes: true }, 'there is something to do: noting it');
+  t.match(await plan(), { changes: true }, 'the journal still has to be completed');
   t.match(await active.run(site.setupCommand), /^nothing to do/);
   t.match(await plan(), { changes: false });
   await site.waitServed();
 });
 
-test('removed on the host whose data it was: what ran as the management node runs on', async (t) => {
+test('after a removal on the original host, xCAT keeps running there', async (t) => {
   const took = async (each: LabNode) => (await each.readFile('/var/lib/xcatha/journal.json')).includes('"create"');
   const first = (await took(node)) ? node : site.lab.node('mn2');
   if ((await site.waitActive()).name !== first.name) await site.move(first.name);
   await site.waitServed();
   const onTop = async () => (await first.run(['findmnt', '--noheadings', '--output', 'SOURCE', '/install'])).trim();
-  t.match(await onTop(), /^own-install\n.*install\]$/, 'the shared data covers the file system of its own');
+  t.match(await onTop(), /^own-install\n.*install\]$/, 'the shared data is mounted over the local file system');
   const shared = await first.run(['ls', '/install']);
   await first.run(['xcatha-setup', 'remove'], { timeoutMs: 300_000 });
   await site.runsByItself(t, first);
   t.equal(await onTop(), 'own-install');
-  t.equal(await first.run(['ls', '-I', '*.xcatha-before*', '/install']), shared, 'which has the data now');
+  t.equal(await first.run(['ls', '-I', '*.xcatha-before*', '/install']), shared, 'the local file system has the data');
 });
 
 test('the lab is taken down', async () => {
   await site.lab.down();
 });
 
-/** As many sites have one for /install. */
+/** Puts /install on its own file system, as many sites do. */
 const ownFileSystem = `cp -a /install /root/kept && mount -t tmpfs -o mode=755 own-install /install &&
   cp -a /root/kept/. /install && rm -r /root/kept`;
 
-/** The right words with these in their place, or behind them. */
+/** The valid command, with this option replaced or appended. */
 function withWords(words: readonly string[]): string[] {
   const [flag = '', value = ''] = words;
   const at = site.setupCommand.indexOf(flag);
   return at < 0 ? [...site.setupCommand, ...words] : site.setupCommand.toSpliced(at + 1, 1, value);
 }
 
-/** The command is refused as saysWhy has it, and leaves the node as it was. */
+/** Asserts that the command is refused with this message and leaves the node unchanged. */
 async function isRefused(t: Test, command: readonly string[], why: RegExp, code?: number): Promise<void> {
   const before = await wholePicture(node);
   await saysWhy(t, command, why, code);

@@ -5,7 +5,7 @@ import { check } from './findings';
 import { serviceUnits } from './names';
 import type { Site } from './site';
 
-/** Parameters that need no restart, one of each agent, with another value than they have, each set by a tool of an administrator. */
+/** One reloadable parameter of each agent, its new value, and the tool that sets it. */
 const reloadable: readonly (readonly [resource: string, parameter: string, value: string, tool: 'crm' | 'pcs'])[] = [
   ['xcat-vip', 'announce_count', '3', 'crm'],
   ['xcat-shareddata', 'owner_timeout', '45s', 'pcs'],
@@ -44,11 +44,11 @@ export async function tellReload(t: Test, site: Site, active: LabNode): Promise<
   await site.waitActive();
 }
 
-/** A group that a version without xcat-network has registered gets it by the set-up, and nothing stops. Returns the node where it is. */
+/** The set-up adds xcat-network to an earlier release's group without stopping anything. Returns the active node. */
 export async function tellUpgrade(t: Test, site: Site): Promise<LabNode> {
   const active = await registerFormerly(site);
   const found = (await check(active)).find(({ id }) => id === 'group-network');
-  t.equal(found?.state, 'warning', 'the check tells of it');
+  t.equal(found?.state, 'warning', 'check warns of the missing resource');
   const processes = () => active.run(['systemctl', 'show', '-p', 'Id,InvocationID', ...serviceUnits(site.names)]);
   const before = await processes();
   const from = await logLength(active);
@@ -61,7 +61,7 @@ export async function tellUpgrade(t: Test, site: Site): Promise<LabNode> {
   return active;
 }
 
-/** Registers the running group as that version did, with what the cluster had noted of its agent. */
+/** Recreates the group and its operation history as that release left them. */
 async function registerFormerly(site: Site): Promise<LabNode> {
   const [any] = site.lab.nodes as [LabNode];
   await any.run(['crm', '--wait', 'resource', 'stop', 'g-xcat'], { timeoutMs: 150_000 });
@@ -112,7 +112,7 @@ async function logLength(node: LabNode): Promise<number> {
   return Number((await node.run(['stat', '-c', '%s', log])).trim());
 }
 
-/** What the cluster has had done with the members on a node since its log was that long, in that order: `start xcat-vip`. */
+/** The operations on our resources that a node has logged after the offset `from`, in order, such as `start xcat-vip`. */
 async function operations(node: LabNode, from: number): Promise<string[]> {
   const text = await node.run(['tail', '-c', `+${from + 1}`, log]);
   const results = text.matchAll(/: Result of (\S+) operation for (xcat-\S+) on /g);

@@ -12,7 +12,7 @@ const remove = ['xcatha-setup', 'remove'];
 test('a site is set up, and the first node has crashed as the management node and come back', async (t) => {
   site = await Site.fresh('remove', (line) => t.comment(line), { attach: 'symlink' });
   before = new Map(await Promise.all(site.lab.nodes.map(async (node) => [node.name, await ownPicture(node)] as const)));
-  // After the picture: this server must not come back, since mn2 will keep xCAT.
+  // Enabled after the snapshot: the removal must not enable this server again, since mn2 will keep xCAT.
   await site.lab.node('mn1').run(['systemctl', '--quiet', 'enable', site.names.dhcpd]);
   for (const node of ['mn1', 'mn2']) await site.setUp(node);
   const dead = await site.move('mn1');
@@ -26,7 +26,7 @@ test('a site is set up, and the first node has crashed as the management node an
   await site.xcat(active, 'chtab', 'key=story', 'site.value=written-while-it-was-there');
 });
 
-test('the other node is refused, a look changes nothing', async (t) => {
+test('a removal is refused on the passive node, and a dry run changes nothing', async (t) => {
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   const now = await wholePicture(mn1);
   const refused = await mn1.exec(remove);
@@ -54,13 +54,13 @@ test('the other node is refused, a look changes nothing', async (t) => {
   t.strictSame(
     silent.map(({ id }) => id),
     ['own-files', 'remove-ssh'],
-    'each says what it would do, and xCAT goes on with what it made here',
+    'all other steps have a plan, and xCAT keeps its generated files',
   );
   t.equal(await wholePicture(mn1), now);
   await site.waitServed();
 });
 
-test('a resource of the administrator in the group is not taken away with it', async (t) => {
+test("a removal is refused while the group contains a site's own resource", async (t) => {
   const mn2 = site.lab.node('mn2');
   await mn2.run(['crm', 'configure', 'primitive', 'my-dummy', 'ocf:pacemaker:Dummy']);
   await mn2.run(['crm', 'configure', 'modgroup', 'g-xcat', 'add', 'my-dummy']);
@@ -95,7 +95,7 @@ test('a path that was added to links by hand is in the plan', async (t) => {
   t.match(await mn2.run([...remove, '--dry-run']), /rsync \S+\/srv\/by-hand\/ \/srv\/by-hand\//);
 });
 
-test('killed in the middle of the copy and run again, the data is copied back to the node that had it', async (t) => {
+test('a removal that is killed during the copy resumes and copies all data back', async (t) => {
   const mn2 = site.lab.node('mn2');
   const killedAt = async (path: string) => {
     const script = `"$@" & while ! test -e ${path}; do sleep 0.02; done; kill -9 $!; pkill -9 rsync`;
@@ -111,11 +111,11 @@ test('killed in the middle of the copy and run again, the data is copied back to
     /^xcatha-setup: a removal on this node was interrupted: run xcatha-setup remove again first \(/,
   );
   t.match((await mn2.exec(['xcatha-setup', 'check'])).stdout, /a removal on this node was interrupted/);
-  // As when the management node has run again, by a backup of the cluster's configuration: what was copied back is old.
+  // Simulates that the group has run again from a restored CIB, which makes the local copy stale.
   const shared = `${site.directory}/.xcatha/owner.json`;
   await mn2.run(['sed', '-i', 's/"claim":"[^"]*"/"claim":"of-another-term"/', shared]);
   await mn2.run(['touch', `${site.directory}/install/written-since`]);
-  t.equal((await mn2.exec(remove, { timeoutMs: 300_000 })).code, 0, 'run again');
+  t.equal((await mn2.exec(remove, { timeoutMs: 300_000 })).code, 0, 'the second run succeeds');
   t.equal((await mn2.exec(['test', '-e', '/install/written-since'])).code, 0, 'what was written since is here');
   t.equal((await mn2.exec(['test', '-e', '/srv/by-hand/work'])).code, 0, 'and the path that was added by hand');
   const table = await site.xcat(mn2, 'tabdump', 'site');
@@ -123,15 +123,15 @@ test('killed in the middle of the copy and run again, the data is copied back to
   t.match(table, new RegExp(`"master","${mn2.address}"`), 'under its own address');
   t.notMatch(table, site.lab.vip);
   t.equal((await mn2.exec(['systemctl', 'is-enabled', 'xcatd'])).stdout.trim(), 'enabled');
-  t.strictSame(site.holders(), [], 'nobody has the address');
+  t.strictSame(site.holders(), [], 'no node has the virtual address');
   await goesOn(t, mn2);
   await standsAside(t, mn2);
-  t.match(await mn2.run(remove), /nothing to do/, 'once more');
+  t.match(await mn2.run(remove), /nothing to do/, 'a further run does nothing');
   const again = JSON.parse(await mn2.run([...remove, '--json']));
   t.strictSame(again, { node: null, changed: false, error: null, ...nothingDone });
 });
 
-test('set up again, the other node may only leave the set that it was in, and is what it was before', async (t) => {
+test('a node of a former data set cannot join the new one, and a removal restores its original state', async (t) => {
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   const full = await mn2.exec(site.setupCommand);
   t.match(full, {
@@ -175,17 +175,17 @@ interface Plan {
 
 const nothingDone = { takenBack: [], notTakenBack: [], steps: [], remarks: [], warnings: [] };
 
-/** It serves as before, under its own address: another node than the first, to which nothing of that was given at its installation. */
+/** Asserts that the second node serves the site at its own address, although xCAT was first configured on the other one. */
 async function goesOn(t: Test, node: LabNode): Promise<void> {
   await site.runsByItself(t, node);
   const asked = ['dig', '+short', '+time=1', '+tries=2', `@${node.address}`, `cn1.${site.lab.domain}`];
   t.equal((await site.lab.outside.exec(asked)).stdout.trim(), '10.88.0.11', 'it knows the nodes');
   t.notMatch(await node.readFile('/etc/dhcp/dhcpd.conf'), site.lab.vip);
   await site.letsRootIn(t, node);
-  t.equal((await node.exec(['test', '-f', '/root/.ssh/id_rsa.xcatha-before'])).code, 0, 'its own key waits beside');
+  t.equal((await node.exec(['test', '-f', '/root/.ssh/id_rsa.xcatha-before'])).code, 0, 'its original key is kept');
 }
 
-/** What was on its disk before is kept beside what was copied back. */
+/** Asserts that the original directories are kept beside the copied data. */
 async function standsAside(t: Test, node: LabNode): Promise<void> {
   const beside = await node.run(['sh', '-c', 'ls -d /install.* /etc/xcat.* /root/.xcat.* /tftpboot.*']);
   t.strictSame(beside.trim().split('\n').sort(), [

@@ -104,7 +104,7 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
 
   await t.test('it takes over after a power cut', async (t) => {
     await takeOver(t, site, mn1, mn2);
-    t.strictSame(await survey(site, mn2, site.lab.vip), served, 'the site serves and holds what it did');
+    t.strictSame(await survey(site, mn2, site.lab.vip), served, "the site's services and data are unchanged");
   });
 
   await t.test('without the storage, the set-up is removed only on request', async (t) => {

@@ -34,7 +34,7 @@ test('a site comes back on new hosts, and from dumpxCATdb', async (t) => {
   cpSync(saved, join(site.lab.sharedDirectory, 'backups'), { recursive: true });
   await type(mn1, `cp -a /shared/backups ${backups}`);
 
-  await t.test('new hosts', async (t) => {
+  await t.test('a backup is restored on new hosts', async (t) => {
     const commands = guideCommands('New hosts');
     await addAccount(mn1);
     t.match(
@@ -46,11 +46,11 @@ test('a site comes back on new hosts, and from dumpxCATdb', async (t) => {
     await type(mn2, commands.at(-1) ?? '');
     await assertRestored(t, site, await site.waitActive('mn1'), before);
     await addOwnResources(mn1);
-    t.strictSame(await survey(site, mn1, site.lab.vip), served, 'the site serves and holds what it did');
+    t.strictSame(await survey(site, mn1, site.lab.vip), served, "the site's services and data are unchanged");
     t.equal(await type(mn1, 'cat /install/image; getfacl -pn /install/image'), image, 'with its owner and ACL');
   });
 
-  await t.test('dumpxCATdb', async (t) => {
+  await t.test('the tables are restored from dumpxCATdb', async (t) => {
     await site.xcat(mn1, 'dumpxCATdb', '-p', '/var/backups/xcatdb');
     await mn1.writeFile('/var/backups/xcatdb/unknown.csv', '#key,value\n"a","b"\n');
     await loseStorage(site, mn1);

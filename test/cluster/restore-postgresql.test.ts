@@ -23,7 +23,7 @@ test('a pair on PostgreSQL is restored', async (t) => {
   await loseStorage(site, mn1);
   await restoreInPlace(mn1, () => killRestore(mn1, 'restore-database'));
   await site.waitActive('mn1');
-  t.same(await secretSightings(mn1, site.secret), [], 'the password is nowhere to be seen');
+  t.same(await secretSightings(mn1, site.secret), [], 'the password is not exposed');
   const mn2 = await site.move('mn2');
   await assertRestored(t, site, mn2, before);
   t.equal(await psql(mn2, '\\c jobs', 'SELECT name FROM job'), 'Größe\n', "the site's other database");

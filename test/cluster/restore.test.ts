@@ -93,7 +93,7 @@ test('backup and restore', async (t) => {
     t.match(await missing(mn2), { state: 'ok' });
   });
 
-  await t.test('the same job is right on both nodes', async (t) => {
+  await t.test('the same cron job succeeds on both nodes', async (t) => {
     for (const node of [mn1, mn2]) t.same(await runNightlyJob(node), { code: 0, output: '' }, node.name);
     t.equal(await listing(mn1), '');
     t.equal(await type(mn2, `find ${backups} -perm /077`), '', 'only root can read it');
@@ -101,7 +101,7 @@ test('backup and restore', async (t) => {
     t.match(await mn2.exec(restore, limit), { code: 2, stderr: /holds data set .* never overwrites data/ });
   });
 
-  await t.test('without the storage, every command names the way out', async (t) => {
+  await t.test('without the storage, the errors point to xcatha-setup restore', async (t) => {
     await loseStorage(site, mn2);
     await mn2.run(['mkdir', '-p', site.directory]);
     const failures = () => mn1.run(['crm_mon', '-1rf']);
@@ -157,7 +157,7 @@ test('backup and restore', async (t) => {
     t.match(output, /make this again: \/install\/netboot\/diskless/);
     await generateImage(active);
     await assertRestored(t, site, active, before);
-    t.strictSame(await survey(site, active, site.lab.vip), served, 'the site serves and holds what it did');
+    t.strictSame(await survey(site, active, site.lab.vip), served, "the site's services and data are unchanged");
     t.match(output, /mn2 has no account bob/);
     t.equal(await type(mn2, 'stat -c %u /home/bob /home/bob/.xcat'), '0\n0\n');
     t.match(output, /make this again: \/install\/rhels9\/x86_64: installation media/);

@@ -163,7 +163,7 @@ test('a run that is killed in one step after another ends with all of it retired
   const places = `/etc/bind /etc/dhcp /etc/ssh /var/lib/dhcp/dhcpd.leases /tftpboot ${site.directory}/.xcatha/nodes /etc/hosts`;
   t.equal(await sh(active, `grep -rlIF ${address} --exclude='db.*' ${places} || :`), '');
   t.notMatch(await sh(active, 'tabdump networks; tabdump noderes; tabdump bootparams'), address);
-  t.strictSame(await survey(site, active, site.lab.vip), before, 'the site serves and holds what it did');
+  t.strictSame(await survey(site, active, site.lab.vip), before, "the site's services and data are unchanged");
 });
 
 test('the other host is reported until it has the data too', async (t) => {

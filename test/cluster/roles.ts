@@ -14,14 +14,14 @@ export async function addKeptName({ lab }: Site): Promise<void> {
   await lab.node('mn1').run(['sh', '-c', 'grep -qxF "$1" /etc/hosts || echo "$1" >>/etc/hosts', 'sh', line]);
 }
 
-/** What a node must look like as the management node, and as the standby that it was before. */
+/** Assertions on the state of the active and the passive node. */
 export class Roles {
   private readonly names = new Map<string, string>();
   private readonly directories = new Map<string, string>();
 
   constructor(private readonly site: Site) {}
 
-  /** Keeps what the nodes' own names and keys are, before anything is set up. */
+  /** Records each node's names and keys before the set-up. */
   async rememberNames(): Promise<void> {
     await addKeptName(this.site);
     for (const node of this.site.lab.nodes) this.names.set(node.name, await this.ownOf(node));
@@ -31,7 +31,7 @@ export class Roles {
     return `${await namesPicture(node)}\n${await keysPicture(node)}`;
   }
 
-  /** Sets up the first node, and keeps what the nodes' own directories are before the cluster attaches the shared ones. */
+  /** Sets up the first node, and records the local directories before the cluster attaches the shared ones. */
   async setUpFirst(): Promise<void> {
     const { site } = this;
     const first = site.lab.node('mn1');
@@ -61,12 +61,12 @@ export class Roles {
       'a compute node resolves through the address',
     );
     const kept = await site.client.resolve(`${keptName.host}.${site.lab.domain}`, generousMs);
-    t.equal(kept, keptName.address, 'so does a name that stands in no table');
+    t.equal(kept, keptName.address, 'a name that is only in /etc/hosts resolves');
     await site.letsRootIn(t, node);
     await this.dhcpKnows(t, node, 'cn1', '10.88.0.11');
     const dhcp = await node.readFile('/etc/dhcp/dhcpd.conf');
     const former = site.other(node).address.replaceAll('.', '\\.');
-    t.notMatch(dhcp, new RegExp(`${former}(?![\\d.])`), 'and sends nobody to the other node');
+    t.notMatch(dhcp, new RegExp(`${former}(?![\\d.])`), 'dhcpd.conf does not name the other node');
     const trusted = (await node.readFile('/etc/conserver.cf')).split('\n').filter((line) => /^ *trusted /.test(line));
     t.match(trusted.join(), site.lab.vip, 'the console server trusts this management node by its address');
     t.match(trusted.join(), site.lab.vipHostname, 'and by its name');
@@ -86,7 +86,7 @@ export class Roles {
     );
   }
 
-  /** Asked more than once: xCAT's question to a busy dhcpd may stay without an answer, and says nothing of that. */
+  /** Retries, because makedhcp -q silently prints nothing if dhcpd is too busy to answer. */
   private async dhcpKnows(t: Test, node: LabNode, host: string, address: string): Promise<void> {
     const query = () => this.site.xcat(node, 'makedhcp', '-q', host);
     await t.resolves(
@@ -95,7 +95,7 @@ export class Roles {
     );
   }
 
-  /** Nothing of the role is on this node, and all of its own is back, byte for byte. */
+  /** Asserts that no service runs on this node, and that its local files are restored byte for byte. */
   async isStandby(t: Test, node: LabNode): Promise<void> {
     t.equal(
       await this.ownOf(node),

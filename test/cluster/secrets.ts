@@ -1,9 +1,6 @@
 import type { LabNode } from '../lab';
 
-/**
- * Where a secret can be seen on a node by anybody but root, or stays written down: arguments of processes, the journal, logs, and
- * files that others may read. None is what it has to be.
- */
+/** The places that expose a secret: process arguments, the journal, the CIB, logs and world-readable files. */
 export async function secretSightings(node: LabNode, secret: string): Promise<string[]> {
   const looks: readonly (readonly [string, readonly string[]])[] = [
     ['arguments of processes', ['ps', '-e', '-o', 'args=', '-ww']],

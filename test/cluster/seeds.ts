@@ -1,13 +1,13 @@
 import type { LabNode } from '../lab';
 import type { Site } from './site';
 
-/** A defect as an administrator, an upgrade or a crash leaves it: made, looked for, and undone. */
+/** A defect that an administrator, an upgrade or a crash can leave, with the commands that inject and undo it. */
 export interface Seed {
   /** The check that names it. */
   readonly id: string;
-  /** What that check says, where it judges several things. */
+  /** The expected evidence, if the check covers several conditions. */
   readonly evidence?: RegExp;
-  /** On which node it is made and looked for. */
+  /** The node on which it is injected and checked. */
   readonly on: 'active' | 'standby';
   /** Shell text; $1 is the name of the standby, $2 that of the management node. */
   readonly make: string;
@@ -19,7 +19,7 @@ export interface Seed {
 const records = '/shared/xcat/.xcatha';
 const xcat = '. /etc/profile.d/xcat.sh;';
 
-/** Defects that the cluster takes as they are. */
+/** Defects that the cluster does not react to. */
 export const quietSeeds: readonly Seed[] = [
   {
     id: 'group-constraints',
@@ -218,7 +218,7 @@ export const quietSeeds: readonly Seed[] = [
   },
 ];
 
-/** Defects that the cluster would repair: made while it keeps its hands off, which is a warning of its own. */
+/** Defects that the cluster would repair. They are injected in maintenance mode, which causes its own warning. */
 export const repairedSeeds: readonly Seed[] = [
   {
     id: 'tables-address',

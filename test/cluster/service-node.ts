@@ -6,13 +6,13 @@ import type { Site } from './site';
 /** The machine outside the cluster plays a service node: its xCAT works on the management node's database, over the network. */
 const name = 'sn1';
 
-/** A service node that is defined while the management node runs: `check` misses it, and the set-up, run again, lets it in. */
+/** Defines a service node on a running pair. `check` reports that it lacks database access, and another set-up grants it. */
 export async function letServiceNodeIn(t: Test, site: Site, active: LabNode): Promise<void> {
   const { address } = site.lab.outside;
   await site.xcat(active, 'mkdef', '-t', 'node', name, 'groups=service', `ip=${address}`);
   await site.xcat(active, 'chtab', 'node=service', 'servicenode.nameserver=1');
   await site.xcat(active, 'makehosts');
-  t.notOk(await serviceNodeReads(site, active), 'nobody has let it in yet');
+  t.notOk(await serviceNodeReads(site, active), 'the service node has no access yet');
   t.match(await clientsOf(active), { state: 'warning', evidence: `no access: ${name} (${address})` });
   await site.setUp(active.name);
   const findings = await check(active);

@@ -98,7 +98,7 @@ test('without a reserve, a move that the database would not survive is refused',
   await waitUntil(isBack, limit.timeoutMs, 'the monitor has rebuilt the reserve');
 });
 
-test('nobody is fenced after a clean stop of Pacemaker, or after a power failure of both nodes', async (t) => {
+test('no node is fenced after a clean stop of Pacemaker, or after a power failure of both nodes', async (t) => {
   await withoutFencing(t, async () => {
     const former = active;
     await former.run(['systemctl', 'stop', 'pacemaker'], limit);

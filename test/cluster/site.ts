@@ -21,17 +21,17 @@ export const members = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db'
 const profile = '/etc/profile.d/xcat.sh';
 const passwordFile = '/root/database-password';
 
-/** What a site may choose; Debian 12, SQLite and symbolic links unless told. */
+/** The options of a site. The defaults are Debian 12 and SQLite. */
 export interface SiteChoices {
   readonly profile?: ProfileName;
   readonly engine?: EngineName;
   readonly attach?: 'symlink' | 'bind';
-  /** Who moves xCAT to its database server: xCAT's own program before the set-up, unless told, or the set-up itself. */
+  /** What migrates xCAT to its database server: xCAT's own tool before the set-up (the default), or the set-up. */
   readonly movedBy?: 'xcat' | 'setup';
-  /** The shared directory, and what else the set-up is told. */
+  /** The shared directory, and further arguments for the set-up. */
   readonly directory?: string;
   readonly words?: readonly string[];
-  /** Whose the fencing devices are: the lab's, unless told, or registered by the set-up, as a site's own are. Guests can have SBD. */
+  /** What registers the fencing devices: the lab (the default) or the set-up. Guests can use SBD. */
   readonly fencedBy?: 'lab' | 'setup' | 'sbd';
   /** Whether corosync has a network of its own. */
   readonly clusterNetwork?: boolean;
@@ -49,18 +49,18 @@ export interface SiteChoices {
   readonly keep?: boolean;
 }
 
-/** What is told of a site, by the titles of the tests. */
+/** Tests that run on an existing site, by title. */
 export type Stories = Readonly<Record<string, (t: Test, site: Site) => Promise<void>>>;
 
-/** The nodes that have a part of the management node's role at one moment. More than one of a kind is never right. */
+/** The nodes that have each part of the active role at one moment. More than one node in a list is a conflict. */
 export interface Places {
   /** They hold the virtual address. */
   readonly holders: readonly string[];
   /** The shared data is attached there. */
   readonly attached: readonly string[];
-  /** Programs there have files of the shared data open to write; none where only the holder of the address has such programs. */
+  /** They have shared files open for writing. Empty if only the holder of the address does. */
   readonly writing: readonly string[];
-  /** These, each with its node, where there are some on several. */
+  /** The writing programs with their nodes, if several nodes write. */
   readonly writers: readonly string[];
 }
 
@@ -80,10 +80,10 @@ export interface LastMove {
 export class Site {
   /** The directory that is given to xcatha-setup. */
   readonly directory: string;
-  /** What the nodes call things. */
+  /** The profile's unit names and paths. */
   readonly names: Names;
   readonly engine: Engine;
-  /** Who asks the management node from outside. */
+  /** A client outside the cluster. */
   readonly client: Client;
 
   private constructor(
@@ -154,7 +154,7 @@ export class Site {
   /** The password of the database's accounts. */
   readonly secret = databasePassword;
 
-  /** The words of the set-up as an administrator types them; the same on both nodes. */
+  /** The set-up command, which is the same on both nodes. */
   get setupCommand(): string[] {
     const { engine, attach, fencedBy, tuned = true, words = [] } = this.choices;
     const usual = ['xcatha-setup', '-p', this.directory, '-i', 'eth0', '-v', this.lab.vip, '-n', this.lab.vipHostname];
@@ -171,7 +171,7 @@ export class Site {
     ];
   }
 
-  /** Runs the set-up on a node; throws what it complained of unless it ended with 0. `onOutput` sees it as it comes. */
+  /** Runs the set-up on a node, and throws if it fails. `onOutput` receives the output as it arrives. */
   async setUp(name: string, onOutput?: (piece: string) => void): Promise<string> {
     const node = this.lab.node(name);
     const options = { timeoutMs: 600_000, ...(onOutput && { onOutput }) };
@@ -184,14 +184,14 @@ export class Site {
     await node.run(['crm_attribute', '--node', node.name, '--name', 'standby', '--update', value]);
   }
 
-  /** What the set-up is told besides where it moves xCAT to its database server; puts the file with the password on the node. */
+  /** If the set-up is to migrate the database, writes the password file and returns the arguments that name it. */
   async passwordWords(node: LabNode): Promise<string[]> {
     if (this.choices.movedBy !== 'setup' || (await node.exec(['test', '-e', '/etc/xcat/cfgloc'])).code === 0) return [];
     await node.writeFile(passwordFile, `${this.secret}\n`, 0o600);
     return ['--database-password-file', passwordFile];
   }
 
-  /** What `xcatha-setup status` tells of the last move, with the moments' names in their order. */
+  /** The last move according to `xcatha-setup status`, with the names of its events in order. */
   async lastMove(node: LabNode): Promise<LastMove> {
     const { stdout } = await node.exec(['xcatha-setup', 'status', '--json']);
     const { course, ...move } = JSON.parse(stdout).lastMove;
@@ -225,14 +225,14 @@ export class Site {
       t.equal((await node.exec(['systemctl', 'is-enabled', unit])).code, 0, `and starts at boot`);
     }
     const consoles = await node.run(['ss', '--no-header', '--listening', '--tcp', 'sport = :782']);
-    t.match(consoles, /LISTEN/, 'a console can be asked for');
+    t.match(consoles, /LISTEN/, 'the console server listens');
   }
 
-  /** Compute nodes have got the key of this node's root at their installation. */
+  /** Asserts that root's key is among those that compute nodes authorize. */
   async letsRootIn(t: Test, node: LabNode): Promise<void> {
     const key = (await node.readFile('/root/.ssh/id_rsa.pub')).split(' ')[1] ?? '';
     const authorized = await node.readFile('/install/postscripts/_ssh/authorized_keys');
-    t.ok(key && authorized.includes(key), "compute nodes let this node's root in");
+    t.ok(key && authorized.includes(key), "compute nodes authorize root's key");
   }
 
   /** The node that is not the management node. */
@@ -247,7 +247,7 @@ export class Site {
     const from = this.lab.nodes.find((node) => node.hasPower());
     const command = ['resource', 'move', 'g-xcat', to];
     if (this.names.shell === 'pcs') {
-      // It waits until the cluster is done, and takes its constraint back.
+      // pcs waits for the move and then removes its constraint.
       await from?.run(['pcs', ...command], { timeoutMs: 300_000 });
       return this.waitActive(to);
     }
@@ -277,7 +277,7 @@ export class Site {
       return writers.get(init)?.length !== 0;
     };
     const holders = this.holders();
-    // Most programs run where the address is: a look at them all costs as much as all other looks together.
+    // Scanning the active node's processes is expensive, so do that only if a passive node writes.
     const passive = this.lab.nodes.filter(({ name }) => holders.length !== 1 || name !== holders[0]);
     const writing = this.nodesWhere(writes, passive).length > 0 ? this.nodesWhere(writes) : [];
     const all = this.lab.nodes.flatMap((node) =>
@@ -291,7 +291,7 @@ export class Site {
     };
   }
 
-  /** Of several, those of which it still holds when all have been looked at: from one look to the next the role may have moved. */
+  /** The nodes that match. Several matches are checked again, because the group may have moved during the scan. */
   private nodesWhere(holds: (init: number) => boolean, nodes: readonly LabNode[] = this.lab.nodes): string[] {
     if (this.lab.hasGuests) throw new Error('the host cannot look into guests');
     const isSo = (node: LabNode) => {

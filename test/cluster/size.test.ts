@@ -14,7 +14,7 @@ let site: Site;
 let roles: Roles;
 let active: LabNode;
 
-test(`a management node that has told DNS and DHCP of ${count} nodes`, async (t) => {
+test(`DNS and DHCP serve ${count} nodes`, async (t) => {
   site = await Site.fresh('size', (line) => t.comment(line));
   roles = new Roles(site);
   await roles.rememberNames();
@@ -26,7 +26,7 @@ test(`a management node that has told DNS and DHCP of ${count} nodes`, async (t)
   await knowsAll(t);
 });
 
-test('a planned move', async (t) => {
+test('after a planned move, DNS and DHCP have all nodes', async (t) => {
   const former = active;
   active = await site.move(site.other(former).name);
   await site.waitServed();
@@ -34,7 +34,7 @@ test('a planned move', async (t) => {
   await roles.isStandby(t, former);
 });
 
-test('a power cut', async (t) => {
+test('after a power cut, DNS and DHCP have all nodes', async (t) => {
   const dead = active;
   await dead.powerCut();
   active = await site.waitActive(site.other(dead).name);
@@ -46,7 +46,7 @@ test('a power cut', async (t) => {
   await site.lab.down();
 });
 
-/** Each node is in the zone that the name server gives away, in dhcpd, which has to say so itself for some, and in /etc/hosts. */
+/** Asserts that all nodes are in the DNS zone, the lease file and /etc/hosts, and queries dhcpd for two of them. */
 async function knowsAll(t: Test): Promise<void> {
   const { domain, vip } = site.lab;
   const zone = await site.lab.outside.run(['dig', '+noall', '+answer', `@${vip}`, domain, 'AXFR']);

@@ -6,8 +6,7 @@ import { tellDualStack } from './dual-stack';
 import { check } from './findings';
 import { Site } from './site';
 
-// Who fences whom when the nodes lose each other, with the fencing that xcatha-setup registers; before that, what a preferred
-// node and a second address need.
+// Which node is fenced in a split cluster, with the fencing that xcatha-setup registers. Also covers --prefer and a second address.
 setFileTimeout(1_800_000);
 
 let site: Site;
@@ -27,14 +26,14 @@ test('a pair whose fencing devices xcatha-setup registers', async (t) => {
   const properties = await active.run(['cibadmin', '--query', '--scope', 'crm_config']);
   t.match(properties, 'stonith-max-attempts', '--tune-cluster counts when only the first node was given it');
   const fencing = (await check(active)).filter(({ id, state }) => id.startsWith('fencing-') && state !== 'ok');
-  t.same(fencing, [], 'nothing is wrong with it');
+  t.same(fencing, [], 'all fencing checks pass');
 });
 
-test('the node that was set up last has the key that compute nodes let in', async (t) => {
+test('the second node has the ssh key that compute nodes authorize', async (t) => {
   await site.letsRootIn(t, active);
 });
 
-test('with an IPv6 address beside the IPv4 one', async (t) => {
+test('an additional IPv6 address moves with the group', async (t) => {
   await tellDualStack(t, site);
   await together();
   active = await site.waitActive();
@@ -52,7 +51,7 @@ test('the management node loses power: it is fenced with no delay', async (t) =>
   await together();
 });
 
-test('the nodes lose each other only: the management node goes on, and the other one is fenced', async (t) => {
+test('if only corosync traffic is lost, the passive node is fenced', async (t) => {
   const standby = site.other(active);
   const [survivorDied, otherDied] = [watchPower(active), watchPower(standby)];
   await loseEachOther(active);
@@ -63,11 +62,11 @@ test('the nodes lose each other only: the management node goes on, and the other
   t.equal((await site.waitActive()).name, active.name, 'and the role');
 });
 
-test('the same while the management node fails to stop: the healthy one lives and takes over', async (t) => {
+test('if corosync traffic is lost while a stop fails, the healthy node survives and takes over', async (t) => {
   const doomed = active;
   const healthy = site.other(doomed);
   const [survivorDied, otherDied] = [watchPower(healthy), watchPower(doomed)];
-  // Once the stop has failed, the other node would fence this one in the same second: they lose each other before.
+  // Split the cluster first: after the failed stop, the other node would fence this one at once.
   const killed = killAgent(doomed, ['stop'], () => loseEachOther(doomed));
   await healthy.run(['crm_resource', '--resource', 'g-xcat', '--move', '--node', healthy.name]);
   t.match(await killed, / stop$/);
@@ -78,7 +77,7 @@ test('the same while the management node fails to stop: the healthy one lives an
   await together();
 });
 
-test("the management node's cable is pulled, which is corosync's too: the healthy node lives and takes over", async (t) => {
+test('if the active node loses its only link, the healthy node survives and takes over', async (t) => {
   const alone = active;
   const healthy = site.other(alone);
   const [survivorDied, otherDied] = [watchPower(healthy), watchPower(alone)];
@@ -90,7 +89,7 @@ test("the management node's cable is pulled, which is corosync's too: the health
   await together();
 });
 
-test('the switch is gone for a while: nobody is fenced', async (t) => {
+test('a temporary switch outage causes no fencing', async (t) => {
   const fenced = site.lab.nodes.map(watchPower);
   const logged = () => Promise.all(site.lab.nodes.map(async (node) => (await arbiterLog(node)).length));
   const before = await logged();
@@ -115,14 +114,14 @@ async function arbiterLog(node: LabNode): Promise<string[]> {
   return journal.split('\n').filter(Boolean);
 }
 
-/** No message of corosync passes a node any more, until its next boot. */
+/** Drops a node's corosync traffic until its next boot. */
 async function loseEachOther(node: LabNode): Promise<void> {
   const drop = (chain: string) =>
     `add chain inet split ${chain} { type filter hook ${chain} priority 0; }; add rule inet split ${chain} udp dport 5405 drop;`;
   await node.run(['nft', `add table inet split; ${drop('input')} ${drop('output')}`]);
 }
 
-/** Tells whether a node has lost its power since now, also when it has it again. */
+/** Returns a function that reports whether the node has lost power since this call, even if it has rebooted. */
 function watchPower(node: LabNode): () => boolean {
   const pid = node.initPid();
   return () => {

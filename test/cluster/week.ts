@@ -18,7 +18,7 @@ const addresses = new Map(
 const limit = { timeoutMs: 300_000 };
 const newPassword = 'Another9LabSecret4Zz';
 
-/** What an administrator does in an ordinary week with a management node, from two fresh hosts on. Each day goes on where the last one ended. */
+/** Defines tests for a week of routine administration, starting from two fresh hosts. Each day continues from the previous one. */
 export function tellWeek(choices: SiteChoices): void {
   const { engine = 'sqlite' } = choices;
   const names = ['cn1', ...addresses.keys()];
@@ -90,7 +90,7 @@ export function tellWeek(choices: SiteChoices): void {
   });
 
   test('Saturday: a power cut', async (t) => {
-    t.equal(site.lab.fencings().length, 0, 'nobody was fenced all the week');
+    t.equal(site.lab.fencings().length, 0, 'no node has been fenced so far');
     const dead = active;
     await dead.powerCut();
     active = await site.waitActive(site.other(dead).name);
@@ -102,7 +102,7 @@ export function tellWeek(choices: SiteChoices): void {
 
   test('Sunday: nothing is lost, no failure is counted, and all is well', async (t) => {
     await isWhole(t);
-    t.equal(site.lab.fencings().length, 1, 'nobody was fenced but by the power cut');
+    t.equal(site.lab.fencings().length, 1, 'only the power cut caused fencing');
     t.notMatch(await active.run(['cibadmin', '-Q', '-o', 'status']), /name="fail-count-/, 'no failure is counted');
     for (const node of site.lab.nodes) {
       t.same(await problemsOf(node), [], `nothing is wrong with ${node.name}`);
@@ -124,7 +124,7 @@ export function tellWeek(choices: SiteChoices): void {
     t.same(failed, [], 'nothing has failed');
   }
 
-  /** Through the tables: what takes xCAT's own commands a second each, or patterns that are no business of this story. */
+  /** Uses tabrestore, because mkdef takes a second per node. */
   async function defineNodes(): Promise<void> {
     const tables: Readonly<Record<string, (name: string) => Readonly<Record<string, string>>>> = {
       nodelist: () => ({ groups: 'all,compute' }),

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { LabNode } from '../lab';
 import type { Site } from './site';
 
-/** So many attributes are written in turn, so that the site table does not grow without end. */
+/** The number of attributes that are written in rotation, which bounds the size of the site table. */
 const places = 1000;
 
 /**
@@ -27,7 +27,7 @@ export class Writer {
     const credential = await active.readFile('/root/.xcat/client-cred.pem');
     const writer = new Writer(site, credential, pauseMs);
     writer.#done = writer.#write();
-    // Who ends the writing hears of it; where the lab goes down under it nobody does.
+    // end() reports errors. They are ignored if the lab is taken down first.
     writer.#done.catch(() => undefined);
     return writer;
   }
@@ -62,7 +62,7 @@ export class Writer {
   }
 }
 
-/** Of a writer's acknowledged numbers those that a site table has not: what stands in their places is older, or nothing. */
+/** The acknowledged numbers whose attribute in the site table is missing or has an older value. */
 export function lostWrites(siteTable: string, acknowledged: readonly number[]): number[] {
   const lines = siteTable.matchAll(/^"story(\d+)","(\d+)"/gm);
   const written = new Map([...lines].map(([, place, number]) => [Number(place), Number(number)]));

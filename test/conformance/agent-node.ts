@@ -20,10 +20,7 @@ import { waitUntil } from '../lab/processes';
 export const runtimes = ['bun', 'node'] as const;
 export type Runtime = (typeof runtimes)[number];
 
-/**
- * What each build is tested with: the one that is usual with all, the other one with the first, a whole life as a rule, and the
- * last. What the cases in between show does not depend on the build, and they are long.
- */
+/** The cases for a build: all for Bun, and only the first and last for Node. The others are slow and do not depend on the runtime. */
 export function casesOf<Case>(runtime: Runtime, cases: Readonly<Record<string, Case>>): [name: string, run: Case][] {
   const all = Object.entries(cases);
   return runtime === 'bun' ? all : all.filter((_each, index) => index === 0 || index === all.length - 1);
@@ -40,16 +37,16 @@ export const sharedDirectory = '/shared/xcat';
 
 const program = '/usr/lib/xcatha/xcatha';
 
-/** What surrounds one call of an agent; a monitor without `interval` is a probe. Times in ms. */
+/** The options of an agent call. A monitor without `interval` is a probe. Times are in ms. */
 export interface CallOptions {
   readonly interval?: number;
   readonly depth?: number;
-  /** The cluster's own limit for the action; 20000 unless told. The call is killed a minute after it. */
+  /** The operation timeout, 20000 by default. The call is killed a minute after it. */
   readonly timeoutMs?: number;
   readonly env?: Readonly<Record<string, string>>;
-  /** Who calls; root unless told. */
+  /** The calling user, root by default. */
   readonly user?: string;
-  /** Words that run the agent, put before its path: a tracer. */
+  /** A command prefix, such as a tracer. */
   readonly through?: readonly string[];
 }
 
@@ -81,7 +78,7 @@ export class AgentNode {
     return outcomeOf(result);
   }
 
-  /** A recurring monitor, at depth 0 unless told. */
+  /** Runs a recurring monitor. */
   monitor(agent: AgentName, parameters: Parameters = {}, depth = 0): Promise<Outcome> {
     return this.call(agent, 'monitor', parameters, { interval: 10_000, depth });
   }
@@ -99,19 +96,19 @@ export class AgentNode {
     await this.node.run(['mv', `${program}.new`, program]);
   }
 
-  /** Whether a path leads somewhere on the node. */
+  /** Whether a path exists on the node. */
   async has(path: string): Promise<boolean> {
     return (await this.node.exec(['test', '-e', path])).code === 0;
   }
 
-  /** The node's kernel loses everything, its disk nothing. */
+  /** Cuts the node's power and boots it again. */
   async losePower(): Promise<void> {
     await this.node.powerCut();
     await this.node.boot();
   }
 }
 
-/** The words that start an agent with exactly the environment, umask and directory that pacemaker-execd gives it. */
+/** The command that runs an agent with the environment, umask and working directory of pacemaker-execd. */
 function callWords(agent: AgentName, action: Action, parameters: Parameters, options: CallOptions): string[] {
   const { interval, depth, timeoutMs = 20_000, env = {} } = options;
   const cluster: Record<string, string> = {
@@ -150,7 +147,7 @@ function outcomeOf({ code, stdout, stderr, timedOut }: ExecResult): Outcome {
   return { code, stdout, stderr, reason: reasons.at(-1)?.replace('ocf-exit-reason:', '') };
 }
 
-/** Checks a call's code and, unless it is 0 or 7, that it says why on exactly one line, which ends in this id. */
+/** Asserts the return code and, if `id` is given, a single-line exit reason with that id. */
 export function ends(t: Test, outcome: Outcome, code: number, id?: string, message = ''): void {
   const { reason = '', stderr, stdout } = outcome;
   t.equal(outcome.code, code, `${message} code ${code}${reason ? ` (${reason})` : ''}`);
@@ -170,11 +167,11 @@ interface NodeOptions {
   readonly setUp: boolean;
   /** The database server that xCAT has been moved to before. */
   readonly engine?: ServerEngine;
-  /** Where the lab says what it does; among the tests' comments unless told. */
+  /** Receives the lab's log. By default it goes to TAP comments. */
   readonly log?: (line: string) => void;
-  /** What the node is made of; debian12 unless told. */
+  /** The distribution, debian12 by default. */
   readonly profile?: ProfileName;
-  /** The cluster, which has nothing registered, goes on: for those who set the node up again. */
+  /** Keeps the empty cluster running, for tests that repeat the set-up. */
   readonly clusterStays?: boolean;
 }
 
@@ -212,7 +209,7 @@ function labOptions(name: string, { setUp, profile = 'debian12', log = comment }
   return { name, log, cluster: setUp, profile, xcatAddress: 'virtual', ...software, ...nodes };
 }
 
-/** Leaves the node as xcatha-setup leaves a standby; then the cluster ends, so that nobody but the tests calls an agent. */
+/** Sets the node up as a passive node, then stops the cluster so that only the tests call the agents. */
 async function setUpNode({ lab, node }: AgentNode, { engine, clusterStays = false }: NodeOptions): Promise<void> {
   const xcat = ['bash', '-c', '. /etc/profile.d/xcat.sh; exec "$@"', 'bash'];
   const compute = ['ip=10.88.0.11', 'mac=52:54:00:00:00:11', 'netboot=xnba', 'arch=x86_64', 'mgt=ipmi', 'cons=ipmi'];
@@ -243,16 +240,13 @@ async function setUpBy(lab: Lab, node: LabNode, directory: string, engine?: Serv
   await waitUntil(isSaved, 60_000, 'the group is gone from the disk');
 }
 
-/** The words of a set-up as an administrator types them. */
+/** The set-up command. */
 export function setupWords(lab: Lab, directory: string, engine?: string): string[] {
   const words = ['xcatha-setup', '-p', directory, '-i', 'eth0', '-v', lab.vip, '-n', lab.vipHostname];
   return [...words, ...(engine ? ['-t', engine] : [])];
 }
 
-/**
- * Sets a node up again that was set up on SQLite, for a database server and a shared directory of its own. The agents are
- * stopped; what the set-up before left on the node is forgotten, and xCAT is on its first tables again.
- */
+/** Discards a node's set-up and repeats it with a database server and a new shared directory. The agents must be stopped. */
 export async function setUpAnew({ lab, node }: AgentNode, directory: string, engine: ServerEngine): Promise<void> {
   await node.run(['rm', '-rf', '/var/lib/xcatha', '/etc/xcat/cfgloc']);
   await setUpBy(lab, node, directory, engine);

@@ -102,7 +102,7 @@ test('a disk that is in use is refused', async (t) => {
   await once(elsewhere, 'exit');
 });
 
-test('so is the disk, the minor or the port of another DRBD resource', async (t) => {
+test('the disk, minor or port of another DRBD resource is refused', async (t) => {
   const device = await loopDevice(t);
   const disk = blockDevice(device);
   const link = join(t.testdirName, 'link');

@@ -5,7 +5,7 @@ import { clusterLab, type Shells } from './cluster-node';
 import { testRegistration } from './cluster-registration';
 import { testFenceValues } from './fence-values';
 
-/** All that is written into the cluster, with the shells of a distribution. */
+/** Tests the cluster configuration with a distribution's crmsh and pcs. */
 export function testConfiguration(profile: ProfileName, shells: Shells): void {
   setFileTimeout(1_200_000);
   test(`on ${profile}`, async (t) => {

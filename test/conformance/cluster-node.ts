@@ -73,12 +73,12 @@ export async function difference(node: LabNode, one: string, other: string): Pro
   return code === 0 ? '' : stdout;
 }
 
-/** The promotable clone of the storage above, in a cluster that still has the schema it was born with: pacemaker-3.0, as anywhere. */
+/** The promotable storage clone in a cluster that still has its initial schema, pacemaker-3.0. */
 export const oldDrbd: Storage = { id: 'drbd-clone', promoted: true, oldRoles: true };
 /** The same in an upgraded cluster. */
 export const newDrbd: Storage = { id: 'drbd-clone', promoted: true };
 
-/** Checks a CIB file as the cluster does; that it warns of the roles' old names is no error. Throws what else it complains of. */
+/** Runs crm_verify on a CIB file. Throws for anything but warnings about the legacy role names. */
 export async function verify(node: LabNode, file: string): Promise<void> {
   const { code, stdout, stderr } = await node.exec(['crm_verify', '--verbose', '--xml-file', file]);
   const said = `${stdout}${stderr}`.trim().split('\n');

@@ -53,95 +53,92 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     });
   }
 
-  await t.test('storage whose roles have their old names: no shell is asked', async (t) => {
+  await t.test('storage with legacy role names is registered with cibadmin', async (t) => {
     const cibFile = await freshCib(node, 'old-roles');
     const job = { request: { ...request, after: 'drbd' }, cibFile, backups: '/root/backups' };
     const { changed, failure, message, plan } = await registrar(node, { action: 'register', ...job });
     t.same([changed, failure, plan?.shell], [true, undefined, 'cibadmin'], message ?? '');
   });
 
-  await t.test(
-    'with a fencing device, a preference and a look at the network; the same again changes nothing',
-    async (t) => {
-      const cibFile = await freshCib(node, 'surrounded');
-      const fences = [
-        { node: 'mn1', agent: 'fence_lab', params: { plug: 'other' } },
-        { node: 'all', agent: 'fence_lab', params: { plug: 'not-to-be-told' } },
-      ];
-      const more = { fences, prefer: 'mn2', ping: ['10.88.0.250'], tuneCluster: true };
-      const job = { request: { ...request, ...more }, cibFile, backups: '/root/backups' };
-      const before = await node.readFile(cibFile);
-      const { changed, failure, message, plan } = await registrar(node, { action: 'register', ...job });
-      t.same([changed, failure, message], [true, undefined, undefined]);
-      t.match(plan?.changes, [
-        /^add group/,
-        /^add resource xcat-network/,
-        'add location: g-xcat prefers mn2 (score 50)',
-        'add fencing device fence-all (fence_lab) for every node',
-        'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
-        'add fence-xcatha-2 (fence_xcatha), the same for a further level',
-        'add fencing level for mn1: fence-xcatha,fence-mn1',
-        'add fencing level for mn1: fence-xcatha-2,fence-all',
-        'add fencing level for mn2: fence-xcatha,fence-mn2',
-        'add fencing level for mn2: fence-xcatha-2,fence-all',
-        'add fencing level for every node: fence-xcatha,fence-all',
-        'add clone xcat-ping-clone of xcat-ping',
-        'add location: g-xcat prefers nodes with a higher xcat-ping',
-        'set the cluster property load-threshold=1000%',
-        'set the cluster property transition-delay=50ms',
-        'set the cluster property stonith-max-attempts=1000',
-      ]);
-      t.notMatch(JSON.stringify(plan?.changes), 'not-to-be-told');
-      t.same(plan?.kept, ['fencing device fence-mn1'], 'the one that is there stays');
-      await onFile(node, cibFile, ['crm_verify', '--xml-file', cibFile]);
-      const written = await node.readFile(cibFile);
-      t.same((await registrar(node, { action: 'register', ...job })).changed, false);
-      t.equal(await node.readFile(cibFile), written, 'the second time nothing is written');
-      const moved = { ...job, request: { ...job.request, prefer: 'mn1', ping: ['10.88.0.251'] } };
-      const { plan: next } = await registrar(node, { action: 'register', ...moved });
-      t.same(next?.changes, [
-        'change: location: g-xcat prefers mn2 (score 50) becomes location: g-xcat prefers mn1 (score 50)',
-        'change fence-xcatha ping from 10.88.0.250 to 10.88.0.251',
-        'change fence-xcatha-2 ping from 10.88.0.250 to 10.88.0.251',
-        'change xcat-ping host_list from 10.88.0.250 to 10.88.0.251',
-      ]);
-      const unknown = {
-        ...job,
-        request: { ...request, fences: [{ node: 'mn4', agent: 'fence_nowhere', params: {} }] },
-      };
-      const refused = await registrar(node, { action: 'plan', ...unknown });
-      t.match(refused, {
-        failure: 'fence-unknown',
-        message: /--fence mn4=fence_nowhere: this node has no fence agent/,
-      });
-      const { removed, failure: stays } = await registrar(node, {
-        action: 'unregister',
-        cibFile,
-        backups: '/root/backups',
-      });
-      t.equal(stays, undefined);
-      t.same(
-        removed?.toSorted(),
-        [
-          ...tuning,
-          'g-xcat',
-          'g-xcat-prefers',
-          'g-xcat-with-network',
-          ...besides,
-          'xcat-ping-clone',
-          'fence-xcatha',
-          'fence-xcatha-2',
-        ].sort(),
-      );
-      t.match(
-        await node.readFile(cibFile),
-        /devices="fence-mn1".*devices="fence-all"/s,
-        'the order of the devices stays',
-      );
-      await node.writeFile('/root/cib/before.xml', before);
-      t.match(await difference(node, '/root/cib/before.xml', cibFile), /fence-all/, 'the device stays in the cluster');
-    },
-  );
+  await t.test('registration with a fencing device, a preferred node and --ping is idempotent', async (t) => {
+    const cibFile = await freshCib(node, 'surrounded');
+    const fences = [
+      { node: 'mn1', agent: 'fence_lab', params: { plug: 'other' } },
+      { node: 'all', agent: 'fence_lab', params: { plug: 'not-to-be-told' } },
+    ];
+    const more = { fences, prefer: 'mn2', ping: ['10.88.0.250'], tuneCluster: true };
+    const job = { request: { ...request, ...more }, cibFile, backups: '/root/backups' };
+    const before = await node.readFile(cibFile);
+    const { changed, failure, message, plan } = await registrar(node, { action: 'register', ...job });
+    t.same([changed, failure, message], [true, undefined, undefined]);
+    t.match(plan?.changes, [
+      /^add group/,
+      /^add resource xcat-network/,
+      'add location: g-xcat prefers mn2 (score 50)',
+      'add fencing device fence-all (fence_lab) for every node',
+      'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
+      'add fence-xcatha-2 (fence_xcatha), the same for a further level',
+      'add fencing level for mn1: fence-xcatha,fence-mn1',
+      'add fencing level for mn1: fence-xcatha-2,fence-all',
+      'add fencing level for mn2: fence-xcatha,fence-mn2',
+      'add fencing level for mn2: fence-xcatha-2,fence-all',
+      'add fencing level for every node: fence-xcatha,fence-all',
+      'add clone xcat-ping-clone of xcat-ping',
+      'add location: g-xcat prefers nodes with a higher xcat-ping',
+      'set the cluster property load-threshold=1000%',
+      'set the cluster property transition-delay=50ms',
+      'set the cluster property stonith-max-attempts=1000',
+    ]);
+    t.notMatch(JSON.stringify(plan?.changes), 'not-to-be-told');
+    t.same(plan?.kept, ['fencing device fence-mn1'], 'the one that is there stays');
+    await onFile(node, cibFile, ['crm_verify', '--xml-file', cibFile]);
+    const written = await node.readFile(cibFile);
+    t.same((await registrar(node, { action: 'register', ...job })).changed, false);
+    t.equal(await node.readFile(cibFile), written, 'the second time nothing is written');
+    const moved = { ...job, request: { ...job.request, prefer: 'mn1', ping: ['10.88.0.251'] } };
+    const { plan: next } = await registrar(node, { action: 'register', ...moved });
+    t.same(next?.changes, [
+      'change: location: g-xcat prefers mn2 (score 50) becomes location: g-xcat prefers mn1 (score 50)',
+      'change fence-xcatha ping from 10.88.0.250 to 10.88.0.251',
+      'change fence-xcatha-2 ping from 10.88.0.250 to 10.88.0.251',
+      'change xcat-ping host_list from 10.88.0.250 to 10.88.0.251',
+    ]);
+    const unknown = {
+      ...job,
+      request: { ...request, fences: [{ node: 'mn4', agent: 'fence_nowhere', params: {} }] },
+    };
+    const refused = await registrar(node, { action: 'plan', ...unknown });
+    t.match(refused, {
+      failure: 'fence-unknown',
+      message: /--fence mn4=fence_nowhere: this node has no fence agent/,
+    });
+    const { removed, failure: stays } = await registrar(node, {
+      action: 'unregister',
+      cibFile,
+      backups: '/root/backups',
+    });
+    t.equal(stays, undefined);
+    t.same(
+      removed?.toSorted(),
+      [
+        ...tuning,
+        'g-xcat',
+        'g-xcat-prefers',
+        'g-xcat-with-network',
+        ...besides,
+        'xcat-ping-clone',
+        'fence-xcatha',
+        'fence-xcatha-2',
+      ].sort(),
+    );
+    t.match(
+      await node.readFile(cibFile),
+      /devices="fence-mn1".*devices="fence-all"/s,
+      'the order of the devices stays',
+    );
+    await node.writeFile('/root/cib/before.xml', before);
+    t.match(await difference(node, '/root/cib/before.xml', cibFile), /fence-all/, 'the device stays in the cluster');
+  });
 
   await t.test('what administrators set with their shells survives a change of ours', async (t) => {
     const cibFile = await freshCib(node, 'administered');
@@ -173,11 +170,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     const other = await registrar(node, { action: 'register', ...job, request: { ...request, options } });
     t.same([other.changed, other.failure, other.plan?.changes], [true, undefined, ['set xcat-vip nic=eth0']]);
     await onFile(node, cibFile, ['crm_resource', '--resource', 'xcat-vip', '--delete-parameter', 'nic']);
-    t.equal(
-      await difference(node, '/root/cib/before-change.xml', cibFile),
-      '',
-      'but for the parameter nothing has changed',
-    );
+    t.equal(await difference(node, '/root/cib/before-change.xml', cibFile), '', 'only that parameter has changed');
   });
 
   await t.test('a running group of a version without xcat-network gets it, and nothing stops', async (t) => {
@@ -201,7 +194,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     ]);
   });
 
-  await t.test('refused, with nothing changed', async (t) => {
+  await t.test('an invalid registration is refused, and nothing changes', async (t) => {
     const cibFile = await freshCib(node, 'refused');
     const refused = async (job: Partial<RegistrationRequest>, failure: string) => {
       const before = await node.readFile(cibFile);
@@ -232,7 +225,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.equal((await node.exec(['ls', '/root/none'])).code, 2, 'no backup was needed');
   });
 
-  await t.test('in the living cluster', async (t) => {
+  await t.test('registration in a live cluster is idempotent and reversible', async (t) => {
     // The group is not to start: there is no xCAT in these nodes.
     await node.run(['crm_attribute', '--type', 'crm_config', '--name', 'maintenance-mode', '--update', 'true']);
     await node.run(['cibadmin', '--query']).then((text) => node.writeFile('/root/cib/live-before.xml', text));
@@ -269,7 +262,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.equal(await configuration('/root/cib/live-after.xml'), await configuration('/root/cib/live-before.xml'));
   });
 
-  await t.test('by hand in the living cluster: it is what registering would have done', async (t) => {
+  await t.test('loading the generated configuration by hand is equivalent to registering', async (t) => {
     await node.writeFile('/root/group.crm', render(buildModel(usual), 'crm', templates));
     await node.writeFile('/root/group.pcs', render(buildModel(usual), 'pcs', templates));
     for (const command of [
@@ -283,7 +276,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     }
   });
 
-  await t.test('from both nodes at once', async (t) => {
+  await t.test('simultaneous registration from both nodes creates one group', async (t) => {
     const answers = await Promise.all(lab.nodes.map((each) => registrar(each, { action: 'register', request })));
     t.same(
       answers.map(({ failure, message }) => [failure, message]),
@@ -295,7 +288,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.equal((await registrar(node, { action: 'register', request })).changed, false);
   });
 
-  await t.test('without names in the nodelist of corosync', async (t) => {
+  await t.test("registration is refused if corosync's nodelist lacks a node name", async (t) => {
     const conf = await node.readFile('/etc/corosync/corosync.conf');
     await node.writeFile('/etc/corosync/corosync.conf', conf.replace(/^\s*name: mn2$/m, ''));
     t.equal((await registrar(node, { action: 'plan', request })).failure, 'nodes-unnamed');

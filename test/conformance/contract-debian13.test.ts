@@ -3,7 +3,7 @@ import { agentNode, setUpAnew, setupWords, sharedDirectory, succeeds } from './a
 import { metadata, testersOn } from './ocf-tester';
 import { type Ground, subjectsOn, usualGround } from './subjects';
 
-// The contract on Debian 13: its ocf-tester, schemas and shells, and PostgreSQL. What is bad about parameters is the same anywhere.
+// The OCF contract with Debian 13's ocf-tester, schemas, shells and PostgreSQL. Parameter validation is not repeated here.
 setFileTimeout(1_800_000);
 
 const lab = agentNode('contract-debian13', { setUp: true, clusterStays: true, profile: 'debian13' });
@@ -33,7 +33,7 @@ test('on PostgreSQL: the agents that differ by it pass ocf-tester', async (t) =>
 });
 
 // What was set up before is found by probing, and the set-up and the log each say once what is assumed.
-test('the same node, now of a distribution that nobody has described', async (t) => {
+test('on an unknown distribution, the agents work and the assumptions are logged once', async (t) => {
   const agents = await lab;
   const { node } = agents;
   const { directory, engine } = onPostgresql;

@@ -5,13 +5,13 @@ import { type AgentNode, agentDirectory, agentNode, ends, runtimes, succeeds } f
 import { metadata, testersOn } from './ocf-tester';
 import { type Subject, subjectsOn, usualGround } from './subjects';
 
-// What every agent owes the cluster whatever it manages: OCF RA API 1.1, ocf-tester, and the shells that read the meta-data.
+// The contract of every agent: OCF RA API 1.1, ocf-tester, and the shells that read the meta-data.
 setFileTimeout(1_800_000);
 
 const subjects = subjectsOn(usualGround);
 const names = subjects.map(({ name }) => name);
 
-/** Texts that no parameter of a type may have, and those of parameters with rules of their own. */
+/** Invalid values by parameter type, and below by parameter name. */
 const badByType: Readonly<Record<Exclude<Parameter['type'], 'string' | 'list'>, readonly string[]>> = {
   boolean: ['maybe', '2', 'tru'],
   integer: ['-1', '1.5', 'many', '1e3', '12345678901'],
@@ -48,11 +48,14 @@ for (const runtime of runtimes) {
         metadata(t, agents.node, subject),
       );
     }
-    // Only now: the shells leave files of their own at root's.
+    // Taken only now, because the shells create files in /root.
     const before = await wholePicture(agents.node);
     for (const subject of subjects) {
       if (isUsual) await t.test(`${subject.name}: bad parameters`, (t) => badParameters(t, agents, subject));
-      await t.test(`${subject.name}: who calls what, and from where`, (t) => callers(t, agents, subject));
+      await t.test(
+        `${subject.name}: unsupported actions and unprivileged users are refused, and the working directory is ignored`,
+        (t) => callers(t, agents, subject),
+      );
     }
     t.equal(await wholePicture(agents.node), before, 'none of it has changed the node');
     // It calls the actions, whose answers to the cluster do not depend on the build either.
@@ -83,8 +86,8 @@ async function badParameters(t: Test, agents: AgentNode, subject: Subject): Prom
     const what = `${parameter}=${JSON.stringify(text)}`;
     const validated = await agents.call(name, 'validate-all', parameters);
     t.match(validated.stdout, /^ERROR: parameter .*\n$/, `${what}: validate-all`);
-    // One table judges the texts for all actions: with one text of each parameter they show that they heed it.
-    // Actions ignore an invalid reloadable parameter: a probe finds the resource stopped.
+    // All actions share one validator, so the other actions get only one invalid value per parameter. They ignore an invalid reloadable
+    // parameter: a probe finds the resource stopped.
     const isIgnored = subject.definition.parameters[parameter]?.reloadable === true;
     if (isIgnored && !seen.has(parameter)) {
       ends(t, await agents.call(name, 'monitor', parameters), 7, undefined, `${what}: probe`);

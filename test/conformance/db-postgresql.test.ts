@@ -30,7 +30,7 @@ const postgresql: ServerUnderTest = {
   holdConnection: ['psql', '-d', 'xcatdb', '-Atc', "SELECT 'held'", '-c', 'SELECT pg_sleep(61)'],
   connections: 2,
   cases: {
-    'a pid file of a crash whose number is another process of the same user now': recycledPid,
+    'start succeeds if a stale pid file names another process of the same user': recycledPid,
   },
 };
 

@@ -15,13 +15,13 @@ const withSqlite = 'xcat-db on SQLite';
 
 /** The cases, with the shared data attached. */
 const cases: Readonly<Record<string, (t: Test, agents: AgentNode) => Promise<void>>> = {
-  'started and stopped, each twice': startAndStop,
-  'a table that is missing': missingTable,
-  'a table that is damaged': damagedTable,
-  'a configuration for another engine': otherEngine,
-  'storage that hangs': deadStorage,
+  'start and stop are idempotent': startAndStop,
+  'a missing table fails monitor and start': missingTable,
+  'a damaged table fails the deep monitor and start': damagedTable,
+  'start fails if cfgloc names another engine': otherEngine,
+  'with hung storage, monitor fails and stop succeeds': deadStorage,
   'after a power cut nothing is active': powerCut,
-  "never on the node's own data": ownData,
+  'start fails if the shared data is not attached': ownData,
 };
 
 const lab = agentNode('db', { setUp: true });

@@ -3,8 +3,8 @@ import { waitUntil } from '../lab/processes';
 import { stuckProcesses } from './sickstorage';
 
 /**
- * A file system that answers the kernel's first question and no other: whoever touches it waits for ever, and beyond SIGKILL,
- * because his question has been read and not answered. That is how storage on a dead NFS server behaves.
+ * A FUSE server that answers only the initial request. Later requests are read but never answered, so callers block and ignore SIGKILL, as
+ * with a dead NFS server.
  */
 const server = `
 import ctypes, os, struct, sys
@@ -30,7 +30,7 @@ export class DeadStorage {
     private readonly path: string,
   ) {}
 
-  /** Lets the storage under a directory die, by putting a file system that never answers over it. */
+  /** Mounts a file system that never answers over a directory. */
   static async at(node: LabNode, path: string): Promise<DeadStorage> {
     await node.writeFile(program, server);
     await node.run(['sh', '-c', 'setsid python3 "$0" "$1" </dev/null >/run/dead-storage.log 2>&1 &', program, path]);
@@ -39,7 +39,7 @@ export class DeadStorage {
     return dead;
   }
 
-  /** Takes the dead file system away; whoever waited for it gets an error. */
+  /** Removes the file system. Blocked processes get an error. */
   async end(): Promise<void> {
     await this.node.exec(['pkill', '--full', '--', program]);
     await waitUntil(

@@ -19,7 +19,7 @@ export function fault(t: Test, outcome: Outcome, row: Fault): void {
   appendFileSync(recordFile(), `${JSON.stringify(row)}\n`);
 }
 
-/** Each file of tests has a file of its rows, begun anew with each of its runs. */
+/** Each test file has its own record file, which each run replaces. */
 function recordFile(): string {
   if (file === undefined) {
     mkdirSync(directory, { recursive: true });

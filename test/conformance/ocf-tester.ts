@@ -9,8 +9,8 @@ const limits = { timeoutMs: 600_000 };
 const actionLimit = ['-o', 'CRM_meta_timeout=120000'];
 
 /**
- * The agents from the first to the last: ocf-tester with each, then it is started for those that stand on it; in the end all
- * are stopped. The shared data is tested with both ways of attaching.
+ * Runs ocf-tester on the named agents in group order, starting each agent for its dependents, and finally stops all. The shared data is
+ * tested in both attach modes.
  */
 export async function testersOn(t: Test, agents: AgentNode, ground: Ground, names: readonly string[]): Promise<void> {
   const subjects = subjectsOn(ground);

@@ -7,7 +7,7 @@ import { Failure } from '../../lib/ocf/failure';
 export interface RegistrarJob {
   readonly action: 'plan' | 'register' | 'unregister' | 'status';
   readonly request?: RegistrationRequest;
-  /** A file instead of the living cluster. */
+  /** A CIB file to use instead of the live cluster. */
   readonly cibFile?: string;
   readonly backups?: string;
 }

@@ -6,10 +6,7 @@ import { data } from './servers/data';
 import { life } from './servers/life';
 import { attach, call, detach, isGone, type ServerUnderTest, vip } from './servers/stage';
 
-/**
- * All cases of a server, with the address up and the shared data attached. Minutes long, so for one of the two builds; what
- * they differ in (processes, files, time) does not differ between the servers.
- */
+/** Runs all cases for a server, with the address up and the data attached. They take minutes, so each server uses only one runtime. */
 export function testServer(server: ServerUnderTest, runtime: Runtime): void {
   const lab = agentNode(`db-${server.engine}`, { setUp: true, engine: server.engine });
   const chosen = process.env.CONFORMANCE_CASE ?? '';
@@ -28,7 +25,7 @@ export function testServer(server: ServerUnderTest, runtime: Runtime): void {
         await detach(t, agents, server);
       });
     }
-    succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is away');
+    succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is stopped');
   });
   test(`ocf-tester with ${server.engine}`, async (t) => {
     const ground = { engine: server.engine, attach: 'symlink', directory: sharedDirectory } as const;

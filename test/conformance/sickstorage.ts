@@ -4,24 +4,21 @@ import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
 import { waitUntil } from '../lab/processes';
 
-/** How the storage does: see sickstorage.py. */
+/** The fault modes. See sickstorage.py. */
 export type Health = 'well' | 'hangs' | 'fails' | 'readonly';
 
 const program = '/run/sick-storage/server.py';
 const modeFile = '/run/sick-storage/mode';
 const log = '/run/sick-storage/log';
 
-/**
- * Shared storage that can fall ill and recover while it is in use: a file system, served from outside the kernel, that shows
- * another directory.
- */
+/** A FUSE file system that mirrors another directory, and can fail and recover while it is in use. */
 export class SickStorage {
   private constructor(
     private readonly node: LabNode,
     private readonly path: string,
   ) {}
 
-  /** Mounts it, well, at `path`; what it shows is `source`. */
+  /** Mounts `source` at `path`, initially without a fault. */
   static async at(node: LabNode, source: string, path: string): Promise<SickStorage> {
     await node.writeFile(program, readFileSync(join(projectRoot(), 'test/conformance/sickstorage.py'), 'utf8'));
     const storage = new SickStorage(node, path);
@@ -33,13 +30,13 @@ export class SickStorage {
     return storage;
   }
 
-  /** Lets it fall ill, or recover. */
+  /** Sets the fault mode. */
   async becomes(health: Health): Promise<void> {
     await this.node.writeFile(`${modeFile}.new`, health);
     await this.node.run(['mv', `${modeFile}.new`, modeFile]);
   }
 
-  /** Lets it recover, and takes it away as soon as nobody waits for it any more. */
+  /** Clears the fault, and unmounts once no process is blocked. */
   async end(): Promise<void> {
     await this.becomes('well');
     await waitUntil(
@@ -58,8 +55,8 @@ export class SickStorage {
 }
 
 /**
- * The processes of a node that sleep where nothing interrupts them, at every one of several looks: living disks make them do so for
- * moments. By name: the kernel may not tell the arguments of a process that waits for a file it has mapped.
+ * The processes that are in uninterruptible sleep in several consecutive samples; healthy disks cause that briefly too. Lists names only,
+ * because reading the arguments of a process that waits for a mapped file can block.
  */
 export async function stuckProcesses(node: LabNode): Promise<string[]> {
   let stuck: string[] | undefined;

@@ -39,7 +39,7 @@ for (const storage of storages) {
   });
 }
 
-test('a process of xcatd waits for storage that does not answer', async (t) => {
+test('stop fails while an xcatd process is blocked on hung storage', async (t) => {
   const agents = await lab;
   const { node } = agents;
   const [storage] = storages;
@@ -64,7 +64,7 @@ test('a process of xcatd waits for storage that does not answer', async (t) => {
   await storage.remove(node);
 });
 
-test('no room is left in the memory under /run', async (t) => {
+test('monitor and stop work when /run is full', async (t) => {
   const agents = await lab;
   const { node } = agents;
   const storage = storages.at(-1);
@@ -73,7 +73,7 @@ test('no room is left in the memory under /run', async (t) => {
   for (const agent of members) await succeed(t, agents, agent, 'start');
   await node.run(['mount', '-o', 'remount,size=64m', '/run']);
   t.not((await node.exec(['dd', 'if=/dev/zero', 'of=/run/filler', 'bs=4k'])).code, 0, 'it is full');
-  // Nothing of the storage's own ails: all ends as if nothing were wrong.
+  // The storage is healthy, so all actions must have their normal results.
   const full = { ...storage, situation: 'no room is left in the memory under /run', answers: {} };
   for (const agent of members)
     for (const action of ['monitor', 'monitor 10'] as const) await meets(t, agents, full, agent, action);
@@ -85,7 +85,7 @@ test('no room is left in the memory under /run', async (t) => {
   t.equal(
     await node.run(['find', '/run', '-maxdepth', '1', '-name', 'xcatha-setup.lock*']),
     '',
-    'of the lock nothing is left',
+    'no lock file is left',
   );
   for (const agent of [...members].reverse()) await meets(t, agents, full, agent, 'stop');
   for (const agent of members) await meets(t, agents, full, agent, 'probe');
@@ -97,7 +97,7 @@ async function picture({ node }: AgentNode): Promise<string> {
   return [await namesPicture(node), await treePicture(node, paths)].join('\n');
 }
 
-/** All run; each is the first to notice. */
+/** With all members started, each monitor in turn is the first to meet the fault. */
 async function monitored(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   for (const agent of members) await succeed(t, agents, agent, 'start');
   for (const agent of members) {
@@ -111,7 +111,7 @@ async function monitored(t: Test, agents: AgentNode, storage: Storage): Promise<
   }
 }
 
-/** The cluster goes on monitoring all of it, and gives it up. */
+/** All monitors run under the fault, and then the group is stopped. */
 async function stopped(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   await storage.fallIll(agents.node);
   for (const agent of members)
@@ -125,7 +125,7 @@ async function stopped(t: Test, agents: AgentNode, storage: Storage): Promise<vo
   await recovers(agents, storage);
 }
 
-/** The cluster tries to start it here; what it stands on runs. */
+/** Each member is started under the fault, with its dependencies running. */
 async function started(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   await succeed(t, agents, 'xcat-vip', 'start');
   for (const agent of ['xcat-shareddata', 'xcat-db', 'xcat-services'] as const) {
@@ -143,7 +143,7 @@ async function started(t: Test, agents: AgentNode, storage: Storage): Promise<vo
   await recovers(agents, storage);
 }
 
-/** A mount of storage that is dead has to come off too. */
+/** Stop must also remove bind mounts of failed storage. */
 async function bound(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   const call = (action: 'start' | 'stop') =>
     agents.call('xcat-shareddata', action, { ...parameters['xcat-shareddata'], attach: 'bind' }, limits(action));
@@ -157,7 +157,7 @@ async function bound(t: Test, agents: AgentNode, storage: Storage): Promise<void
   await recovers(agents, storage);
 }
 
-/** An action ends as the storage's table says, and as docs/faults.md will. */
+/** Asserts an action's expected result, and records it for docs/faults.md. */
 async function meets(
   t: Test,
   agents: AgentNode,
@@ -191,7 +191,7 @@ function limits(action: FaultAction): { timeoutMs: number } {
   return { timeoutMs: action === 'start' || action === 'stop' ? 300_000 : 20_000 };
 }
 
-/** Of what agents start: xcatd itself waits for its data too. */
+/** Counts only the agents' children, since the daemons block on the storage too. */
 async function atMostOneStuck(t: Test, { node }: AgentNode, what: string): Promise<void> {
   const stuck = (await stuckProcesses(node)).filter((line) => !/[ [](xcatd|dhcpd|named)/.test(line));
   t.ok(stuck.length <= 1, `${what}: at most one child waits for the storage: ${stuck.join('; ')}`);

@@ -7,23 +7,23 @@ import { type Health, SickStorage } from './sickstorage';
 /** How an action ends: return code and exit reason. */
 export type Answer = readonly [code: number, id: string];
 
-/** Storage under the management node, with one thing that happens to it. */
+/** Shared storage with one injectable fault. */
 export interface Storage {
   /** What has happened, as docs/faults.md says it. */
   readonly situation: string;
-  /** Puts the shared data there, all well. */
+  /** Mounts the shared data without the fault. */
   readonly prepare: (node: LabNode) => Promise<void>;
   readonly fallIll: (node: LabNode) => Promise<void>;
   readonly recover: (node: LabNode) => Promise<void>;
   readonly remove: (node: LabNode) => Promise<void>;
-  /** How those actions end that do not succeed as if nothing were wrong. */
+  /** The results that differ from those on healthy storage. */
   readonly answers: Readonly<Partial<Record<AgentName, Readonly<Partial<Record<FaultAction, Answer>>>>>>;
 }
 
 const hung: Answer = [1, 'storage-hung'];
 const broken: Answer = [1, 'storage-error'];
 
-/** All that can happen to it. */
+/** All storage faults. */
 export const storages: readonly Storage[] = [
   served('the shared directory does not answer (a dead NFS server)', 'hangs', {
     'xcat-shareddata': { monitor: hung, 'monitor 10': hung, start: hung },
@@ -74,7 +74,7 @@ export const storages: readonly Storage[] = [
   },
 ];
 
-/** Storage behind a program that can be told how to do. */
+/** FUSE storage with the given fault mode. */
 function served(situation: string, health: Health, answers: Storage['answers']): Storage {
   let storage: SickStorage | undefined;
   return {

@@ -13,7 +13,7 @@ export interface Subject {
   readonly good: Parameters;
 }
 
-/** What a management node lives on. */
+/** The database engine, attach mode and shared directory of a set-up. */
 export interface Ground {
   readonly engine: EngineName;
   readonly attach: 'symlink' | 'bind';
@@ -21,10 +21,10 @@ export interface Ground {
   readonly directory: string;
 }
 
-/** What is usual; no agent has to be told of it. */
+/** The defaults, which need no extra agent parameters. */
 export const usualGround: Ground = { engine: 'sqlite', attach: 'symlink', directory: sharedDirectory };
 
-/** The agents in the order of the group: each stands on those before it. */
+/** The agents in group order. Each depends on those before it. */
 export function subjectsOn({ engine, attach, directory }: Ground): Subject[] {
   const ofEngine = engine === 'sqlite' ? {} : { database: engine };
   const ofAttach = attach === 'symlink' ? {} : { attach };

@@ -39,7 +39,7 @@ setFileTimeout(0);
 
 const pair = runningCluster();
 
-/** What the product says against a node, after a failure or for a move. */
+/** The obstacles that the product reports for a node, after a failure or for a move. */
 async function obstacles(text: string, node = 'mn2', move?: Move) {
   writeFileSync(cibFile, text);
   const deadline = Deadline.in(600_000);
@@ -166,7 +166,7 @@ test('each state that blocks a failover is named', async (t) => {
   for (const [edit, cause] of blocked) t.match(await verdict(edit(pair)), cause, String(cause));
 });
 
-test('what blocks nothing is no obstacle', async (t) => {
+test('harmless settings are not reported as obstacles', async (t) => {
   for (const [name, edit] of Object.entries(harmless)) t.equal(await verdict(edit(pair)), 'ready', name);
 });
 

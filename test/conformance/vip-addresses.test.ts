@@ -2,25 +2,25 @@ import { setTimeout as setFileTimeout, type Test } from 'tap';
 import { type AgentNode, ends, type Parameters, succeeds } from './agent-node';
 import { ip, ip6, placesOf, vip, vip6, vipTests } from './vip-node';
 
-// Where the address goes, and where it is already. This kernel has no VLAN, bond or dummy interfaces: macvlan and bridge bear
-// their names here; what the agent sees of them (a name, a link that follows another one's) is the same.
+// Interface selection, and addresses that are already configured. This kernel has no VLAN, bond or dummy interfaces, so macvlan and bridge
+// interfaces with such names stand in. The agent sees the same: a name, and a link state that follows another interface.
 setFileTimeout(1_800_000);
 
 vipTests('vip-addresses', {
-  'the network that holds an IPv6 address says where it goes': connectedNetwork,
+  'an IPv6 address goes on the interface of its network': connectedNetwork,
   'an interface given by its alternative name (RA #2188)': alternativeName,
   'an interface whose name begins like another one (RA #2188)': similarName,
   'a VLAN, whose name has a dot': dottedName,
   'an interface that goes away under the address (RA #334)': interfaceGone,
   'a bond, and an alias of it': bond,
-  'the address is there already, put there by an administrator': adopted,
-  'the address is there with another prefix, or on another interface': elsewhere,
+  'start adopts an address that an administrator has added': adopted,
+  'start fails if the address has another prefix or interface': elsewhere,
   'the same address on two interfaces (RA #59)': twice,
-  'an IPv6 address in the wrong place': elsewhereIpv6,
+  'start fails if an IPv6 address has another prefix or interface': elsewhereIpv6,
   "the node's own address stays, also when the virtual one was there first": ownAddressStays,
-  'the cable is out, with an IPv6 address': cableOut,
-  'an interface on which IPv6 is turned off': ipv6Off,
-  'a look for duplicates that does not end in time (RA #1752)': tentativeForEver,
+  'with an IPv6 address, a lost link is reported unless check_link is false': cableOut,
+  'start fails if IPv6 is disabled on the interface': ipv6Off,
+  'start fails if duplicate address detection does not finish in time (RA #1752)': tentativeForEver,
 });
 
 async function startAndStop(t: Test, agents: AgentNode, parameters: Parameters, place: RegExp): Promise<void> {
@@ -40,7 +40,7 @@ async function connectedNetwork(t: Test, agents: AgentNode): Promise<void> {
   await startAndStop(t, agents, { ip: ip6, hostname: 'xcatmn' }, /eth0 +inet6 fd00:88::100\/64 /);
   succeeds(t, await agents.call('xcat-vip', 'start', vip6));
   const route = await agents.node.run(['ip', '-6', 'route', 'get', 'fd00:88::250']);
-  t.match(route, 'src fd00:88::1 ', "what the node sends bears the node's own address");
+  t.match(route, 'src fd00:88::1 ', "the node's own address remains the source address");
   succeeds(t, await agents.call('xcat-vip', 'stop', vip6));
   await agents.node.run(['ip', 'address', 'delete', 'fd00:88::1/64', 'dev', 'eth0']);
   ends(t, await agents.call('xcat-vip', 'start', { ip: ip6, hostname: 'xcatmn' }), 2, 'no-network', 'no network of it');
@@ -136,7 +136,7 @@ async function adopted(t: Test, agents: AgentNode): Promise<void> {
     succeeds(t, await agents.call('xcat-vip', 'start', parameters), `start with ${parameters.ip} there`);
     succeeds(t, await agents.monitor('xcat-vip', parameters));
     succeeds(t, await agents.call('xcat-vip', 'stop', parameters));
-    t.equal(await placesOf(agents, parameters.ip), '', 'the next management node has it now, whoever put it here');
+    t.equal(await placesOf(agents, parameters.ip), '', 'stop removes the adopted address');
   }
 }
 
@@ -154,7 +154,7 @@ async function elsewhere(t: Test, agents: AgentNode): Promise<void> {
   await agents.node.run(['ip', 'link', 'delete', 'eth1']);
 }
 
-/** Nobody starts beside it, monitor names it, and stop takes it away: wherever it is, another node would collide with it. */
+/** With a misplaced address, start and monitor fail. Stop removes it, because it would conflict with the next active node. */
 async function refusedElsewhere(t: Test, agents: AgentNode, parameters: Parameters, place: string): Promise<void> {
   ends(t, await agents.call('xcat-vip', 'monitor', parameters), 7, undefined, `${place}: probe`);
   for (const outcome of [
@@ -218,7 +218,7 @@ async function cableOut(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.monitor('xcat-vip', careless));
   succeeds(t, await agents.call('xcat-vip', 'stop', vip6));
   ends(t, await agents.call('xcat-vip', 'start', vip6), 1, 'link-down');
-  succeeds(t, await agents.call('xcat-vip', 'start', careless), 'start, though nobody can be asked');
+  succeeds(t, await agents.call('xcat-vip', 'start', careless), 'start without a link');
   t.notMatch(await placesOf(agents, ip6), 'tentative');
   await node.restoreNetwork();
   succeeds(t, await agents.monitor('xcat-vip', careless), 'the cable is back');

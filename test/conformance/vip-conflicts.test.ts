@@ -10,10 +10,10 @@ setFileTimeout(1_800_000);
 vipTests('vip-conflicts', {
   'an address that another host answers for is refused': takenAddress,
   'another host that answers later is a warning': duplicateAddress,
-  'without arping, ping has to tell': withoutArping,
-  'another program is called arping': otherArping,
+  'without arping, ping detects a conflict': withoutArping,
+  'with an incompatible arping, ping detects a conflict': otherArping,
   'an IPv6 address that another host answers for is refused': takenIpv6,
-  'an IPv6 address where the kernel does not look for duplicates': detectionOff,
+  'an IPv6 conflict is detected although duplicate address detection is off': detectionOff,
   'an IPv6 address that another host claims later is given up by the kernel': givenUp,
   'an IPv6 address that another host answers for later is a warning, where ndisc6 can ask': duplicateIpv6,
 });
@@ -35,7 +35,7 @@ async function takenAddress(t: Test, agents: AgentNode): Promise<void> {
     succeeds(
       t,
       await agents.call('xcat-vip', 'start', { ...vip, conflict_check: 'no' }),
-      'unless nobody is to be asked',
+      'start with conflict_check=no',
     );
     succeeds(t, await agents.call('xcat-vip', 'stop', vip));
   });
@@ -49,7 +49,7 @@ async function duplicateAddress(t: Test, agents: AgentNode): Promise<void> {
     ends(t, warned, 190, 'vip-duplicate');
     t.match(warned.reason, mac);
     await agents.node.run(['hostname', 'somebody']);
-    ends(t, await agents.monitor('xcat-vip', vip, 10), 190, 'vip-duplicate', 'the worse of two things is told');
+    ends(t, await agents.monitor('xcat-vip', vip, 10), 190, 'vip-duplicate', 'the more severe problem is reported');
     await agents.node.run(['hostname', 'xcatmn']);
   });
   succeeds(t, await agents.call('xcat-vip', 'stop', vip));
@@ -63,7 +63,7 @@ async function withoutArping(t: Test, agents: AgentNode): Promise<void> {
 
 async function askedByPing(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.call('xcat-vip', 'start', vip));
-  succeeds(t, await agents.monitor('xcat-vip', vip, 10), 'the node itself is no other host');
+  succeeds(t, await agents.monitor('xcat-vip', vip, 10), "the node's own address is not a conflict");
   succeeds(t, await agents.call('xcat-vip', 'stop', vip));
   await withOtherHost(agents, `${ip}/24`, async (mac) => {
     const refused = await agents.call('xcat-vip', 'start', vip);
@@ -95,7 +95,7 @@ async function takenIpv6(t: Test, agents: AgentNode): Promise<void> {
     succeeds(
       t,
       await agents.call('xcat-vip', 'start', { ...vip6, conflict_check: 'no' }),
-      'unless nobody is to be asked',
+      'start with conflict_check=no',
     );
     succeeds(t, await agents.call('xcat-vip', 'stop', vip6));
   });
@@ -109,7 +109,7 @@ async function detectionOff(t: Test, agents: AgentNode): Promise<void> {
   await withOtherHost(agents, `${ip6}/64`, async (mac) => {
     const refused = await agents.call('xcat-vip', 'start', vip6);
     ends(t, refused, 1, 'vip-taken');
-    t.match(refused.reason, mac, "ping and the kernel's list of neighbours tell");
+    t.match(refused.reason, mac, 'the reason names the host from the neighbour table');
     t.equal(await placesOf(agents, ip6), '');
   });
   await agents.node.run(['ip', '-6', 'neighbour', 'flush', 'dev', 'eth0']);
@@ -139,7 +139,7 @@ async function givenUp(t: Test, agents: AgentNode): Promise<void> {
     await node.run(['ip', 'address', 'add', `${ip6}/64`, 'dev', 'eth0']);
     await node.run(['sh', '-c', 'until ip -6 address show dev eth0 | grep -q dadfailed; do sleep 0.2; done']);
   });
-  succeeds(t, await agents.call('xcat-vip', 'start', vip6), 'what the kernel gave up is claimed anew');
+  succeeds(t, await agents.call('xcat-vip', 'start', vip6), 'start replaces an address in the state dadfailed');
   succeeds(t, await agents.monitor('xcat-vip', vip6));
   succeeds(t, await agents.call('xcat-vip', 'stop', vip6));
 }
@@ -150,12 +150,12 @@ async function duplicateIpv6(t: Test, agents: AgentNode): Promise<void> {
     await addPackages(agents.node, 'bookworm', ['ndisc6']);
     const warned = await firstComplaint(agents, vip6);
     await agents.node.run(['mv', '/usr/bin/ndisc6', '/root/ndisc6']);
-    succeeds(t, await agents.monitor('xcat-vip', vip6, 10), 'nothing on this node can ask');
+    succeeds(t, await agents.monitor('xcat-vip', vip6, 10), 'without ndisc6, the conflict is not detected');
     await agents.node.run(['mv', '/root/ndisc6', '/usr/bin/ndisc6']);
     ends(t, warned, 190, 'vip-duplicate');
     t.match(warned.reason, mac);
   });
-  succeeds(t, await agents.monitor('xcat-vip', vip6, 10), 'the node itself is no other host');
+  succeeds(t, await agents.monitor('xcat-vip', vip6, 10), "the node's own address is not a conflict");
   succeeds(t, await agents.call('xcat-vip', 'stop', vip6));
   await agents.node.run(['rm', '/usr/bin/ndisc6']);
 }

@@ -8,18 +8,18 @@ import { ip, nameFiles, placesOf, vip, vipTests } from './vip-node';
 setFileTimeout(1_800_000);
 
 vipTests('vip-names', {
-  'the files may be of any kind': oddFiles,
+  'unusual name resolution files work, and are restored byte for byte': oddFiles,
   'the hosts file or nsswitch.conf is a link': linkedFiles,
   'files that cannot be changed are a warning, and the address comes up all the same': immutableFiles,
-  'names that somebody changed are a warning': drift,
+  'external changes to the host name or name resolution degrade the resource': drift,
   'files that are saved with CRLF on the active node lose our lines at the stop': savedWithCrlf,
   'a resolv.conf that another program writes is left alone': foreignResolvConf,
-  'a resolv.conf of another program that begins with the address is as it should be': foreignButRight,
+  'a generated resolv.conf that lists the address first is accepted': foreignButRight,
   'with systemd-resolved the host asks the address, and named can forward to the stub': systemdResolved,
-  'systemd-resolved does not run': systemdResolvedDown,
+  'start and stop succeed while systemd-resolved is down': systemdResolvedDown,
 });
 
-/** The words that show files, whatever they are. */
+/** The command that prints the metadata and content of files of any type. */
 function lookAt(...files: string[]): string[] {
   return ['sh', '-c', 'for f in "$@"; do ls -ln --time-style=+ "$f"; cat "$f"; done 2>&1; :', 'sh', ...files];
 }
@@ -195,7 +195,11 @@ async function foreignResolvConf(t: Test, agents: AgentNode): Promise<void> {
       ends(t, left, 190, 'resolver-foreign', keeper);
       t.match(left.reason, keeper, 'it is named');
       t.equal(await node.run(lookAt('/etc/resolv.conf')), resolvConf, `${keeper}: untouched`);
-      succeeds(t, await agents.monitor('xcat-vip', { ...vip, set_nameserver: 'false' }), 'unless it does not matter');
+      succeeds(
+        t,
+        await agents.monitor('xcat-vip', { ...vip, set_nameserver: 'false' }),
+        'monitor with set_nameserver=false',
+      );
       succeeds(t, await agents.call('xcat-vip', 'stop', vip));
       t.equal(await node.run(look), before, `${keeper}: byte for byte`);
     });
@@ -285,7 +289,7 @@ async function systemdResolvedDown(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   await withFiles(agents, stub, async () => {
     const before = await node.run(look);
-    succeeds(t, await agents.call('xcat-vip', 'start', vip), 'it is no reason not to be the management node');
+    succeeds(t, await agents.call('xcat-vip', 'start', vip), 'start without systemd-resolved');
     succeeds(t, await agents.monitor('xcat-vip', vip));
     await startResolved(agents);
     t.notMatch(await node.run(['resolvectl', 'dns']), ip, 'it does not learn the address when it starts later');

@@ -6,21 +6,21 @@ import { ip, ip6, nameFiles, placesOf, vip, vip6, vipTests } from './vip-node';
 setFileTimeout(1_800_000);
 
 vipTests('vip', {
-  'started, the node has the address, its names and the host name; stopped, all is as before': startAndStop,
-  'the same with an IPv6 address': startAndStopIpv6,
-  'what was to be filled in comes from the node': fillIn,
-  'two addresses on one node have its names in common, whichever comes or goes first': twoAddresses,
-  'an interface that is not there': absentInterface,
-  'a link that is down': linkDown,
-  'an address that somebody took away': addressGone,
-  'the network is told where the address is now (RA #977)': announced,
+  'start adds the address, its names and the host name, and stop restores the node': startAndStop,
+  'start and stop work with an IPv6 address': startAndStopIpv6,
+  'omitted parameters are derived from the node': fillIn,
+  "two addresses share the node's names in any start and stop order": twoAddresses,
+  'start fails on a missing interface': absentInterface,
+  'a link that is down fails monitor and start': linkDown,
+  'the monitor detects a removed address': addressGone,
+  'start announces the address to the network (RA #977)': announced,
   'connections at the address hang after stop, or are cut if that is asked for': connections,
   'a client that comes before its service waits, until the hold time has passed': earlyClient,
   'a UDP server that listens on all addresses replies from the one that was asked': udpReplies,
-  'stop does what it can with bad parameters and without its memory': stopRegardless,
+  'stop succeeds with invalid parameters or without its saved state': stopRegardless,
   'after a power cut nothing is active, and stop puts the names back': powerCut,
-  'killed at any moment, it can be stopped and started again': killed,
-  'killed at any moment with an IPv6 address': killedIpv6,
+  'start and stop succeed after an action was killed': killed,
+  'with an IPv6 address, start and stop succeed after an action was killed': killedIpv6,
 });
 
 async function startAndStop(t: Test, agents: AgentNode): Promise<void> {
@@ -38,7 +38,7 @@ async function startAndStop(t: Test, agents: AgentNode): Promise<void> {
     /10\.88\.0\.100\/24 .*secondary eth0:0/,
   );
   t.equal((await node.run(['hostname'])).trim(), 'xcatmn');
-  t.equal((await node.readFile('/etc/hostname')).trim(), 'mn1', 'a crash brings the own name back');
+  t.equal((await node.readFile('/etc/hostname')).trim(), 'mn1', 'the static host name is unchanged');
   t.match(await node.run(['getent', 'hosts', 'xcatmn']), ip);
   t.match(await node.readFile('/etc/resolv.conf'), /^(#.*\n)*nameserver 10\.88\.0\.100\n/);
   t.match(await node.readFile('/etc/nsswitch.conf'), /^hosts:\s+files dns$/m);
@@ -64,7 +64,7 @@ async function startAndStopIpv6(t: Test, agents: AgentNode): Promise<void> {
     t.match(
       there,
       /^\d+: eth0 +inet6 fd00:88::100\/64 scope global deprecated \\/,
-      'it is no source of what the node sends',
+      'it is not used as a source address',
     );
     t.notMatch(there, 'tentative', 'it can be used at once');
     for (const depth of [0, 10])
@@ -205,7 +205,7 @@ async function addressGone(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.call('xcat-vip', 'stop', vip));
 }
 
-/** Counts, outside, what tells of an address until nothing has come for a while: both forms of ARP, and advertisements. */
+/** Counts ARP requests, ARP replies and neighbour advertisements for an address, until none has arrived for a while. */
 const listener = `
 import socket, sys
 wanted = socket.inet_pton(socket.AF_INET6 if ':' in sys.argv[1] else socket.AF_INET, sys.argv[1])
@@ -294,7 +294,11 @@ async function connections(t: Test, agents: AgentNode): Promise<void> {
     const stopped = await agents.call('xcat-vip', 'stop', parameters);
     succeeds(t, stopped, JSON.stringify(parameters));
     t.equal((await seen).trim(), end, JSON.stringify(parameters));
-    t.equal((await node.run(['systemctl', 'is-active', 'waiting'])).trim(), 'active', 'who listens goes on');
+    t.equal(
+      (await node.run(['systemctl', 'is-active', 'waiting'])).trim(),
+      'active',
+      'the listening server keeps running',
+    );
     await node.run(['systemctl', 'stop', 'waiting']);
   }
   await lab.outside.run(['ip', 'address', 'delete', 'fd00:88::250/64', 'dev', 'eth0']);
@@ -331,11 +335,11 @@ async function stopRegardless(t: Test, agents: AgentNode): Promise<void> {
     succeeds(t, await agents.call('xcat-vip', 'stop', parameters), JSON.stringify(parameters));
     t.equal(await placesOf(agents), '');
   }
-  ends(t, await agents.call('xcat-vip', 'stop', {}), 6, 'bad-parameter', 'nothing known of what to stop');
+  ends(t, await agents.call('xcat-vip', 'stop', {}), 6, 'bad-parameter', 'stop without parameters or saved state');
   for (const parameters of [vip, { ip }]) {
     succeeds(t, await agents.call('xcat-vip', 'start', parameters));
     await agents.node.run(['rm', '-r', '/run/resource-agents/xcatha']);
-    succeeds(t, await agents.monitor('xcat-vip', parameters), 'the address itself says that it runs');
+    succeeds(t, await agents.monitor('xcat-vip', parameters), 'the monitor needs no saved state');
     succeeds(t, await agents.call('xcat-vip', 'stop', parameters));
     t.equal((await agents.node.run(['hostname'])).trim(), 'mn1', JSON.stringify(parameters));
   }
@@ -353,7 +357,7 @@ async function killed(t: Test, agents: AgentNode): Promise<void> {
   await killedAt(t, agents, { ...vip, conflict_check: 'false' }, [25, 130]);
 }
 
-/** Also while the kernel still looks for another holder. */
+/** Includes a kill during duplicate address detection. */
 async function killedIpv6(t: Test, agents: AgentNode): Promise<void> {
   await killedAt(t, agents, vip6, [200, 1500]);
 }
@@ -372,7 +376,7 @@ async function killedAt(t: Test, agents: AgentNode, parameters: Parameters, mome
     succeeds(t, await agents.call('xcat-vip', 'stop', parameters), `stop killed after ${afterMs} ms: stop`);
     ends(t, await agents.call('xcat-vip', 'monitor', parameters), 7);
   }
-  // The kernel may have been killed out of telling the network: that setting stays until the next boot, and does no harm.
+  // A killed start may leave ndisc_notify set. That is harmless, and lasts until the next boot.
   await agents.node.run(['sh', '-c', 'echo 0 >/proc/sys/net/ipv6/conf/eth0/ndisc_notify']);
 }
 

@@ -140,7 +140,7 @@ test('an interrupted up leaves nothing', async (t) => {
   t.same(tracesOf(name), []);
 });
 
-test('what a killed process had brought up goes after it', async (t) => {
+test('a lab is removed when the process that created it is killed', async (t) => {
   const program = `require(${JSON.stringify(require.resolve('./index'))}).Lab
     .up({ name: '${name}', cluster: false }).then(() => console.log('up'))`;
   const child = spawn(process.execPath, ['-e', program], { stdio: ['ignore', 'pipe', 'inherit'] });

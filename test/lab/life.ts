@@ -43,14 +43,14 @@ export function testLife(lab: () => Lab): void {
     );
   });
 
-  test('it boots again with its disk, and joins', async (t) => {
+  test('the fenced node boots with its disk and rejoins', async (t) => {
     await lab().node('mn1').boot();
     t.equal(await lab().node('mn1').readFile('/root/kept'), 'on disk\n');
     await lab().cluster.waitQuorate();
     t.equal(await lab().cluster.waitActive('d2', { node: 'mn1' }), 'mn1');
   });
 
-  test('a pulled cable: one node dies of it, one lives, and the cable stays out', async (t) => {
+  test('a pulled cable gets exactly one node fenced, and stays disconnected', async (t) => {
     const cut = lab().node('mn2');
     await cut.cutNetwork();
     await t.rejects(lab().outside.run(['ping', '-c', '1', '-W', '1', cut.address]), 'it cannot be reached');

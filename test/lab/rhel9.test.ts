@@ -138,7 +138,7 @@ test('each server runs under its own account, on its own files', async (t) => {
   }
 });
 
-test('NFS cannot be had in this kernel: its unit is there and fails', async (t) => {
+test('the NFS unit exists, and fails on this kernel', async (t) => {
   t.not((await lab.node('mn1').exec(['systemctl', 'start', 'nfs-server'])).code, 0);
 });
 

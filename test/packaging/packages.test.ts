@@ -146,7 +146,7 @@ test("rsyslog's filter drops only what systemd 239 logs for the timers' successf
   );
 });
 
-test('an upgrade leaves running what runs', async (t) => {
+test('an upgrade leaves running services alone', async (t) => {
   const agent = ['/usr/lib/ocf/resource.d/xcat/xcat-vip'];
   const env = { OCF_RESKEY_ip: lab.vip, OCF_RESKEY_nic: 'eth0', OCF_RESKEY_hostname: lab.vipHostname };
   await node.run([...agent, 'start'], { env });
@@ -200,7 +200,7 @@ test("the crm shell's wizard is known, and registers what generate writes", asyn
   t.equal(await configured(), before);
 });
 
-test('removed, it leaves nothing', async (t) => {
+test('removing the package leaves no files', async (t) => {
   await node.writeFile('/var/lib/xcatha/set.json', '{"set":"one"}');
   const refused = await node.exec(['dpkg', '--purge', 'xcatha']);
   t.not(refused.code, 0, 'from a node that is set up it does not go');

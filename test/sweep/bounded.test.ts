@@ -10,13 +10,13 @@ import type { Result } from './sweep';
 // The sweep in minutes. `make sweep` covers more points.
 setFileTimeout(1_800_000);
 
-/** A part of the points of each kind, spread over the whole length of each action; of xcat-services, whose start takes seconds, a few. */
+/** A sample of points across each action. It is smaller for xcat-services, whose start takes seconds. */
 function extentOf({ agent }: Subject): Extent {
   const each = { points: 'each', atMost: 7, restartEvery: 4 } as const;
   return agent === 'xcat-services' ? { ...each, atMost: 3, restartEvery: 2 } : each;
 }
 
-test('killed, or failing, at any step of start and stop, an agent can be stopped and started again', async (t) => {
+test('an agent can be stopped and restarted after a kill or failure at any step of start or stop', async (t) => {
   const agents = await agentNode('sweep', { setUp: true });
   const database = sweptDatabase('sqlite');
   const results: Result[] = [];

@@ -3,11 +3,11 @@ import type { ServerEngine } from '../lab';
 
 /** A database engine under the sweep. */
 export interface SweptDatabase {
-  /** The word by which the agents and xcatha-setup know it. */
+  /** Its name for the agents and xcatha-setup. */
   readonly name: 'sqlite' | ServerEngine;
   /** Where its data is on the shared directory, as patterns of find's -path: what it writes there is compared as rows. */
   readonly files: readonly string[];
-  /** Words that print the rows of a table, the database running. */
+  /** The command that prints a table's rows while the database runs. */
   readonly rowsOf: (table: string) => readonly string[];
 }
 

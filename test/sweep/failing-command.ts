@@ -6,10 +6,7 @@ import type { Point } from './points';
 const directory = '/usr/local/sbin';
 const state = '/run/sweep';
 
-/**
- * Stands before a program of the same name: counts the calls that come from an agent, or from the set-up, and fails at one of them having done
- * nothing. All others go through.
- */
+/** A wrapper that counts the calls from an agent or the set-up, fails one of them, and passes all others to the real program. */
 const shim = `#!/bin/sh
 program=\${0##*/}
 real=$(PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/xcat/sbin:/opt/xcat/bin command -v "$program")
@@ -30,7 +27,7 @@ esac
 exec "$real" "$@"
 `;
 
-/** Runs something, one command of which fails. Throws when the point starts no command that can be stood before. */
+/** Runs an action with one of its commands failing. Throws if the point starts no command that is looked up in PATH. */
 export async function failingCommand(
   node: LabNode,
   { command, name }: Point,

@@ -3,37 +3,37 @@ import { ownPicture } from '../cluster/picture';
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 
-/** Where what was there before any set-up waits on the node. */
+/** Where the node's initial state is saved. */
 export const saved = '/var/lib/sweep/before';
 const savedCib = `${saved}-cib.xml`;
-/** What one command of these may take. */
+/** The timeout of each command. */
 export const limit = { timeoutMs: 300_000 };
 
-/** What a set-up is swept on: one of a site's nodes, and how it gets back to what it was, by other means than ours. */
+/** The node on which a set-up is swept, and how to reset it without using xcatha. */
 export interface Ground {
   readonly node: LabNode;
-  /** The command that is struck, and the one that takes it back. */
+  /** The command under test, and the one that undoes it. */
   command(): Promise<readonly string[]>;
   readonly undoCommand: readonly string[];
-  /** Keeps what is there before any set-up of this node. */
+  /** Saves the node's initial state. */
   save(): Promise<void>;
   /** Puts everything back to what was saved, from whatever state. */
   restore(): Promise<void>;
   /** All that a set-up of the node changes, as text. */
   picture(): Promise<string>;
-  /** After a set-up that came to its end: waits until what it leads to is there. Throws when it does not come. */
+  /** Waits for the result of a completed set-up. Throws on timeout. */
   settle(): Promise<void>;
   /** After a kill: has the cluster start the group, and returns what is wrong with the result. */
   tryToStart?(): Promise<string[]>;
-  /** Whether the run was complete when it was struck, and was rightly left in place. */
+  /** Whether the run was already complete when the fault was injected, and so was correctly kept. */
   isComplete?(): Promise<boolean>;
-  /** Whether the struck run has registered the group, so that it is removed rather than rolled back. */
+  /** Whether the interrupted run has registered the group, so that it is removed rather than rolled back. */
   hasRegistered(): Promise<boolean>;
-  /** Whether this refusal of a removal, now, is what it has to be. */
+  /** Whether this refusal of a removal is correct in the current state. */
   mayRefuse(refusal: string): Promise<boolean>;
 }
 
-/** The node where the management node is made, from a host with xCAT. It has to be in standby: a running one has no steady picture. */
+/** The first node to be set up. It must be in standby, because the snapshots of an active node keep changing. */
 export class FirstNode implements Ground {
   readonly node: LabNode;
   readonly undoCommand: readonly string[] = ['xcatha-setup', 'remove'];
@@ -72,7 +72,7 @@ export class FirstNode implements Ground {
 
   async restore(): Promise<void> {
     const { lab, directory } = this.site;
-    // What is transferred stands behind the dot.
+    // rsync --relative keeps the part of the path after the dot.
     const trees = this.#directories.map((path) => `${saved}/.${path}`).join(' ');
     const script = [
       'pkill -KILL -x xcatha-setup; pkill -KILL -x rsync',
@@ -94,15 +94,15 @@ export class FirstNode implements Ground {
     return [];
   }
 
-  /** The shell's words that put back what the nodes share: here, an empty directory. */
+  /** The shell command that resets the shared directory, in this case to empty. */
   protected sharedBack(directory: string): string {
     return `rm -rf ${directory}; mkdir -p ${directory}`;
   }
 
-  /** All of the node that a set-up changes, and the data on the shared directory but for what is ours. */
+  /** Everything that a set-up changes on the node, and the shared data except .xcatha. */
   async picture(): Promise<string> {
     const shared = ['find', this.site.directory, '-name', '.xcatha', '-prune', '-o', '-printf', '%p %y %U:%G %m %l\n'];
-    // A database server numbers its files as it goes: of its data the place alone.
+    // A database server's file names vary, so only its top directory is compared.
     const inside = this.site.engine.paths
       .filter((path) => path.startsWith('/var/'))
       .map((path) => `${this.site.directory}${path}/`);

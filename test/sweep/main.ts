@@ -116,7 +116,7 @@ function extentAsked(): Extent {
   throw new Error(`PART=${text}: it is written 2/4`);
 }
 
-/** Parts may be swept side by side, and so may different sweeps: by the beginnings of what was chosen, a lab's name is short. */
+/** A short lab name that abbreviates the selection, so that different sweeps can run in parallel. */
 function labOf(name: string): string {
   const { part, only } = extentAsked();
   const { DATABASE, MODE, AFTER } = process.env;
@@ -124,7 +124,7 @@ function labOf(name: string): string {
   return [name, ...choices, part?.number].filter(Boolean).join('-');
 }
 
-/** What an environment variable names of these; all of them where it is not set. */
+/** The value that an environment variable selects, or all values if it is unset. */
 function chosen<Value extends string>(variable: string, values: readonly Value[]): readonly Value[] {
   const text = process.env[variable] ?? '';
   const found = values.filter((value) => text === '' || value === text);

@@ -2,20 +2,19 @@ import { type AgentNode, sharedDirectory } from '../conformance/agent-node';
 import { waitUntil } from '../lab/processes';
 import type { SweptDatabase } from './databases';
 
-/** What a part of a node looks like, by the part's name. */
+/** The state of a node as text, by aspect. */
 export type NodePicture = Readonly<Record<string, string>>;
 
 const whatIsThere = '-type f -exec sha256sum {} + -o -printf "%p %y %U:%G %m %l\\n"';
 
 /**
- * All of a node that an action may change, as commands whose output is the same as long as nothing has changed. Of the files
- * in /etc those are compared by their names only that a start makes anew from xCAT's tables.
+ * Commands with stable output for everything that an action may change. Files in /etc that a start regenerates are not compared by content.
  */
 const parts: Readonly<Record<string, string>> = {
   names:
     'cd /etc && sha256sum hosts resolv.conf nsswitch.conf hostname && stat -c "%n %U:%G %a" hosts resolv.conf nsswitch.conf && hostname',
   addresses: 'ip -o address show | sed "s/ valid_lft.*//"',
-  // makedhcp sets dhcpd.conf aside before it writes the new one: who is killed in between has none until the next start.
+  // makedhcp renames dhcpd.conf before writing the new one. After a kill in between, it is missing until the next start.
   'files in /etc': 'find /etc -xdev ! -path "/etc/dhcp/dhcpd.conf*" -printf "%p %y %U:%G %m %l\\n" | sort',
   'top directories': 'find / /root /var/lib -maxdepth 1 -printf "%p %y %m %l\\n" | sort',
   "xCAT's directories": `find /install /etc/xcat /root/.xcat /tftpboot -xdev \\( ${whatIsThere} \\) | sort`,
@@ -24,17 +23,15 @@ const parts: Readonly<Record<string, string>> = {
   'drop-ins': 'find /run/systemd/system -printf "%p %y\\n" | sort',
   units:
     'systemctl show -p Id -p ActiveState -p Restart -p DropInPaths -p NeedDaemonReload xcatd named isc-dhcp-server conserver-server apache2 xcatha-flush | sed s/=failed/=inactive/',
-  // One that has ended (<defunct>), or is just ending ([sh]: it has no words any more), is nobody. xcatha-flush, whose
-  // children come and go, counts as a unit.
+  // Ignores zombies (<defunct>) and exiting processes ([sh]). xcatha-flush has short-lived children, and is compared as a unit.
   processes: 'ps -eo args= | grep -vE "^(ps|sh|sort|grep)( |$)|<defunct>|^\\[|internal flush$|^/bin/sync " | sort',
-  // A record that is gone leaves the data as free as one that is released.
+  // A missing record is equivalent to a released one.
   owner: `grep -o '"state":"held"' ${sharedDirectory}/.xcatha/owner.json || echo free`,
 };
 
 /**
- * Looks at a node, and at what is on its shared directory: all of it, or with `running` all but the files that this database
- * writes. A record that was not written to its end waits there for this node's next one. What DNS, DHCP and xcatha-clients write while
- * they run is theirs.
+ * Takes a snapshot of a node and its shared directory. Omits the owner files, including partly written ones, and the files that DNS, DHCP,
+ * xcatha-clients and the `running` database write.
  */
 export async function nodePicture({ node }: AgentNode, running: SweptDatabase | undefined): Promise<NodePicture> {
   const left = [
@@ -52,7 +49,7 @@ export async function nodePicture({ node }: AgentNode, running: SweptDatabase | 
   return Object.fromEntries(Object.keys(all).map((name, index) => [name, texts[index] ?? '']));
 }
 
-/** Looks at a node as soon as no agent works there in the background any more. */
+/** Takes a snapshot once the agents' background processes have exited. */
 export async function settledPicture(
   agents: AgentNode,
   running: SweptDatabase | undefined,
@@ -68,7 +65,7 @@ export async function settledPicture(
   return picture;
 }
 
-/** Where two pictures differ: for each part the lines that are only in one of them. */
+/** The lines that differ between two snapshots, by aspect. */
 export function differences(before: NodePicture, after: NodePicture): string[] {
   return Object.keys(before).flatMap((part) => {
     const [old, now] = [before[part]?.split('\n') ?? [], after[part]?.split('\n') ?? []];

@@ -1,16 +1,16 @@
 import { fileOf, hasFailed, stringsOf, type Trace, type TracedCall } from './trace';
 
-/** A moment of an action at which it can be struck: one system call of its main thread (or of its own child on storage). */
+/** A point at which a fault can be injected: one system call of the action's main thread, or of its storage child process. */
 export interface Point {
-  /** What happens there, for people: the same from run to run. */
+  /** A readable description that is the same in every run. */
   readonly name: string;
   readonly syscall: string;
-  /** The how-manieth call of that name by this process, from 1. */
+  /** The position among this process's calls of that name, from 1. */
   readonly ordinal: number;
   readonly kind: 'change' | 'sync' | 'spawn' | 'end';
   /** spawn: the program, and how many ms it ran. */
   readonly command?: Command;
-  /** The call is not the action's own but that of the child that works on shared storage; it is known by this path. */
+  /** Set if the storage child process makes the call. The path identifies it. */
   readonly storagePath?: string;
   /** The action's own call is known by this path, and `ordinal` counts only the calls with it. */
   readonly path?: string;
@@ -19,14 +19,14 @@ export interface Point {
 export interface Command {
   /** Its name, without a path. */
   readonly program: string;
-  /** It was called by its name alone, so that another one can be put before it. */
+  /** It was looked up in PATH, so a wrapper can replace it. */
   readonly byName: boolean;
-  /** The how-manieth call of that program by the action, from 1. */
+  /** The position among the action's calls of that program, from 1. */
   readonly ordinal: number;
   readonly ms: number;
 }
 
-/** The calls that are looked at. The first group changes files, the second makes changes last, the third starts children. */
+/** The traced calls: those that change files, flush them, or start child processes. */
 const changes = [
   ...['open', 'openat', 'creat', 'write', 'pwrite64', 'writev', 'truncate', 'ftruncate'],
   ...['rename', 'renameat', 'renameat2', 'link', 'linkat', 'symlink', 'symlinkat', 'unlink', 'unlinkat', 'mkdir'],
@@ -36,7 +36,7 @@ const syncs = ['fsync', 'fdatasync'];
 const spawns = ['vfork', 'fork', 'clone', 'clone3'];
 export const tracedCalls = [...changes, ...syncs, ...spawns, 'execve', 'exit_group'];
 
-/** The cluster's log: what is lost there is no state. */
+/** Writes to the cluster's log do not count as state changes. */
 export const logFile = '/var/log/pacemaker/pacemaker.log';
 
 /** All points of an action's trace, in their order. The first process of the trace is the action. */
@@ -130,7 +130,7 @@ function storageChildren(calls: readonly TracedCall[]): number[] {
     .map(({ pid }) => pid);
 }
 
-/** The words of the program that a child became. */
+/** The command line that a child executed. */
 function wordsOf(calls: readonly TracedCall[], pid: number): string[] {
   const became = calls.find((call) => call.pid === pid && call.name === 'execve' && !hasFailed(call));
   return became ? stringsOf({ ...became, args: /\[(.*)\]/.exec(became.args)?.[1] ?? '' }) : [];

@@ -26,7 +26,7 @@ export function isClean({ reached, absent = false, complaints }: Result): boolea
   return (reached || absent) && complaints.length === 0;
 }
 
-/** A result in words: where it was struck, what the action answered, what was wrong. */
+/** Formats a result: the injected fault, the action's response, and any problems. */
 export function resultLine({ subject, action, strike, reached, absent, complaints, answer }: Result): string {
   if (absent) return `skipped ${subject} ${action}: ${strike} (only some runs make this call)`;
   const wrong = [...(reached ? [] : ['this point was not reached']), ...complaints];

@@ -5,18 +5,18 @@ import { type Subject, subjectsOn } from './subjects';
 import { type Result, Sweep } from './sweep';
 import { prepareTracer } from './tracer';
 
-/** What of all that can be swept is swept. */
+/** The selection of what to sweep. */
 export interface Choice {
   readonly runtime: Runtime;
   readonly database: SweptDatabase;
   readonly modes: readonly Mode[];
   /** How much of a subject; undefined leaves it out. */
   readonly extentOf: (subject: Subject) => Extent | undefined;
-  /** What one way of an agent has in common with another one is struck once only. */
+  /** Tests the points that variants of an agent have in common only once. */
   readonly once: boolean;
 }
 
-/** Sweeps one subject after another on a node that xcatha-setup has set up, and tells of each strike. */
+/** Sweeps each subject on a node that is set up, and reports each result. */
 export async function sweepAll(agents: AgentNode, choice: Choice, tell: (result: Result) => void): Promise<void> {
   const { runtime, database, modes, once } = choice;
   await agents.install(runtime);

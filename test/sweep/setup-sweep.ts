@@ -7,22 +7,22 @@ import { type Extent, type Mode, type Strike, strikeName, strikesAt } from './st
 import { absentCall, type Result, type Verdict } from './sweep';
 import { prepareTracer, recordPoints, type Swept, strike } from './tracer';
 
-/** What an administrator does after a set-up that was struck. */
+/** How an administrator recovers from an interrupted set-up. */
 export const aftermaths = ['run again', 'removed'] as const;
 /** A restore has a group that can also be started first. */
 export const restoreAftermaths = [...aftermaths, 'started'] as const;
 export type Aftermath = (typeof restoreAftermaths)[number];
 
-/** Where a whole tree differs, its first lines say it. */
+/** Limits the output when a whole tree differs. */
 const mostComplaints = 8;
 
 /**
- * Sweeps the set-up or restore of a site's node: struck at one point after another, and then either run again, which has to end as a
- * set-up does that nobody disturbs, or removed, after which the node has to be what it was before.
+ * Injects a fault at each point of a set-up or restore. A repeated run must then give the same result as an uninterrupted one, and a
+ * removal must restore the node's initial state.
  */
 export class SetupSweep {
   #words: readonly string[] = [];
-  /** The node before any set-up, and after one that nobody disturbed. */
+  /** Snapshots before the set-up, and after an uninterrupted one. */
   #before = '';
   #after = '';
   #points: readonly Point[] = [];
@@ -32,7 +32,7 @@ export class SetupSweep {
     private readonly ground: Ground,
   ) {}
 
-  /** Strikes at as many points as `extent` says, and tells of each. Where no aftermath is told, they take turns. */
+  /** Injects faults at the points that `extent` selects, and reports each result. Without `after`, the recoveries alternate. */
   async run(modes: readonly Mode[], extent: Extent, after: Aftermath | undefined, tell: (result: Result) => void) {
     if (this.#points.length === 0) await this.#prepare();
     const subject = `xcatha-setup${this.#words[1] === 'restore' ? ' restore' : ''} on ${this.ground.node.name}`;
@@ -48,7 +48,7 @@ export class SetupSweep {
     await this.#restore();
   }
 
-  /** Once undisturbed: what it passes, and what it leads to. */
+  /** Records the points and the result of a run without faults. */
   async #prepare(): Promise<void> {
     const { ground } = this;
     await prepareTracer(ground.node);
@@ -71,7 +71,7 @@ export class SetupSweep {
     if (!struck) return absentCall;
     const { reached, outcome } = struck;
     const answer = outcome && `${outcome.code} ${outcome.stderr}`.trim();
-    // A step that fails has been taken back when the run ends; what is done but not noted has not, nor a registration.
+    // A failed run rolls itself back, unless only the final journal write failed or the group is already registered.
     const stays = /all steps finished, but the journal cannot be written|not rolled back: the cluster may already run/;
     const isDone = outcome?.code === 0 || stays.test(answer ?? '');
     if (outcome && !isDone) return { reached, answer, complaints: await this.#differences(this.#before) };
@@ -89,8 +89,8 @@ export class SetupSweep {
   }
 
   /**
-   * From a set-up that came to its end the data comes home, the shared directory keeps its copy, and xCAT is under the node's
-   * own address, for which its commands make names, DNS and DHCP anew.
+   * The expected differences after removing a completed set-up: the data is copied back, the shared copy remains, and host names, DNS and
+   * DHCP are regenerated for the node's own address.
    */
   #isByDesign(line: string): boolean {
     const made = /\/etc\/(hosts|bind\/named\.conf|dhcp\/dhcpd\.conf|xcat\/ddns\.key)\b/;
@@ -123,7 +123,7 @@ export class SetupSweep {
     return { code, stdout, stderr, reason: stderr.trim() || undefined };
   }
 
-  /** Lines that only one of the two has, the first of them. */
+  /** The lines that differ between the current snapshot and `wanted`. */
   async #differences(wanted: string): Promise<string[]> {
     const [is, should] = [(await this.ground.picture()).split('\n'), wanted.split('\n')];
     const lacking = should.filter((line) => !is.includes(line)).map((line) => `lacks: ${line}`);

@@ -43,7 +43,7 @@ test('a set-up that is killed anywhere can be run again, or removed', async (t) 
   await sweepOn(t, new FirstNode(site), halfWay, 'run again');
 });
 
-test('killed when the cluster has the group, it is not rolled back under the management node', async (t) => {
+test('a set-up that is killed after registering the group is not rolled back', async (t) => {
   const node = site.lab.node('mn1');
   await site.setStandby(node, 'off');
   const isRegistered = 'cibadmin --query --scope resources | grep -q g-xcat';
@@ -54,19 +54,19 @@ test('killed when the cluster has the group, it is not rolled back under the man
   t.match(await site.setUp('mn1'), /^nothing to do/);
 });
 
-test('so can that of the second node, and the management node runs on', async (t) => {
+test('a killed set-up of the second node can be repeated or removed without restarting the group', async (t) => {
   const started = await invocations(site, site.lab.node('mn1'));
   await sweepOn(t, new SecondNode(site), justRegistered, 'removed');
   t.equal(await invocations(site, site.lab.node('mn1')), started);
 });
 
-test('so can a restore, whose data the cluster does not start meanwhile', async (t) => {
+test('a killed restore can be repeated or rolled back, and the cluster does not start its unfinished data', async (t) => {
   await site.setUp('mn2');
   await sweepOn(t, new RestoringNode(site), onTrial, 'started');
   await site.lab.down();
 });
 
-/** A few points in turn, and then those that have a reason. */
+/** Sweeps a small sample, and then the chosen points. */
 async function sweepOn(t: Test, ground: Ground, chosen: Extent, after: Aftermath): Promise<void> {
   const results: Result[] = [];
   const tell = (result: Result) => {
@@ -79,7 +79,7 @@ async function sweepOn(t: Test, ground: Ground, chosen: Extent, after: Aftermath
   await sweep.run(['kill'], chosen, after, tell);
   t.ok(results.length > sofar, 'the chosen points are there');
   for (const line of summary(results)) t.comment(line);
-  // A look at a slow service is repeated: how many calls a run makes is not the same each time.
+  // Slow services are polled, so the number of calls varies between runs.
   const hit = results.filter(({ reached }) => reached).length;
   t.ok(hit >= results.length - 2, `${hit} of ${results.length} points were hit`);
 }

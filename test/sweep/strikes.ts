@@ -1,6 +1,6 @@
 import { logFile, type Point } from './points';
 
-/** Where an action is struck, and how. Times in ms. */
+/** A fault and the point at which it is injected. Times are in ms. */
 export type Strike =
   /** Killed `afterMs` after it enters (or, having started a child, leaves) the call. */
   | {
@@ -24,32 +24,32 @@ export const modes: readonly Mode[] = ['kill', 'fail'];
 
 /** How much is swept. */
 export interface Extent {
-  /** `all`: every point, in each way. `each`: every point unlike those before it, in one way. */
+  /** `all`: every fault at every point. `each`: one fault at each distinct point. */
   readonly points: 'all' | 'each';
-  /** No more than so many strikes for each action and mode, spread over its length. */
+  /** The maximum number of injections for each action and mode, spread evenly. */
   readonly atMost?: number;
-  /** Which of the rest are struck all the same, by their names: where something was wrong once. */
+  /** Further injections by name, for past regressions. */
   readonly also?: RegExp;
   /** Of an agent: this action alone. */
   readonly only?: 'start' | 'stop';
-  /** Only strikes with such a name. */
+  /** Only injections with a matching name. */
   readonly matching?: RegExp;
-  /** One part of so many, from 1: every so-many-eth strike. A sweep of hours is spread so over labs, or days. */
+  /** Selects every nth injection, to split a long sweep over several labs. `number` counts from 1. */
   readonly part?: { readonly number: number; readonly of: number };
-  /** After how many strikes at a start the cluster's sequence is gone through to its end; in between it ends with the clean node. */
+  /** Every nth injection into a start is followed by the full stop, start and monitor; the others only by a stop and a probe. */
   readonly restartEvery: number;
 }
 
 /** Every point, in every way, and the whole sequence after it. */
 export const whole: Extent = { points: 'all', restartEvery: 1 };
 
-/** A command that ends sooner is not cut in the middle, ms. */
+/** Commands that are faster than this (ms) are not killed halfway. */
 const shortMs = 20;
 
-/** A nameless file in memory behind each look at shared storage: one of them is as good as all. */
+/** Each storage request uses an anonymous scratch file. Testing one of them is enough. */
 const scratchFile = '/.scratch.';
 
-/** The strikes of a sweep, in the order of the points. `seen`: names of points that others have struck already. */
+/** The injections of a sweep, in the order of the points. `seen` names the points that have already been tested. */
 export function strikesAt(points: readonly Point[], mode: Mode, extent: Extent, seen: ReadonlySet<string>): Strike[] {
   const waysOf = mode === 'kill' ? kills : failures;
   const unlike = distinct(points);
@@ -77,7 +77,7 @@ function distinct(points: readonly Point[]): Point[] {
   return points.filter(({ name }, index) => milestone.test(name) || names.indexOf(names[index] ?? '') === index);
 }
 
-/** What tells a point from another one; the same from run to run. */
+/** Identifies a point across runs. */
 export function pointName({ syscall, name }: Point): string {
   return `${syscall} ${name}`;
 }
@@ -92,7 +92,7 @@ function kills(point: Point, index: number): Strike[] {
   if (command === undefined) return [before];
   const after = { how: 'kill', point, side: 'exit', afterMs: 0 } as const;
   const ways: Strike[] = [before, { ...after, victim: one }, { ...after, victim: other }];
-  // What is not called by its name runs in the background, or is swept itself.
+  // A program that is called by its path runs in the background, or has its own points.
   if (command.ms < shortMs || !command.byName) return ways;
   const middle = { ...after, afterMs: Math.round(command.ms / 2) };
   return [...ways, { ...middle, victim: one }, { ...middle, victim: other }];
@@ -118,7 +118,7 @@ function spread<Item>(items: readonly Item[], count: number): Item[] {
   return items.filter((_item, index) => chosen.includes(index));
 }
 
-/** A strike in words. */
+/** Describes an injection. */
 export function strikeName(strike: Strike): string {
   const { point } = strike;
   const where = `${point.syscall} ${point.ordinal}, ${point.name}`;

@@ -13,17 +13,17 @@ export interface Subject {
   readonly name: string;
   readonly agent: AgentName;
   readonly parameters: Parameters;
-  /** Parameters of a start that only has to come to its end soon. */
+  /** Parameters for a fast start outside the injection. */
   readonly quick: Parameters;
-  /** What the cluster gives an action, ms. */
+  /** The operation timeouts (ms). */
   readonly timeoutMs: Readonly<Record<SweptAction, number>>;
-  /** The members of the group that it stands on, in their order. */
+  /** The group members that it depends on, in order. */
   readonly below: readonly Subject[];
   /** The database runs while it runs, and writes to the shared directory. */
   readonly withDatabase: boolean;
 }
 
-/** All of them, in the order of the group; xcat-shareddata in both its ways. */
+/** All subjects in group order, with xcat-shareddata in both attach modes. */
 export function subjectsOn({ name: engine }: SweptDatabase): Subject[] {
   const address = { ip: '10.88.0.100', nic: 'eth0', hostname: 'xcatmn' };
   const first = subject(vip, address, { quick: { conflict_check: 'no' } });

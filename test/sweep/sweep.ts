@@ -9,19 +9,19 @@ import type { Subject, SweptAction } from './subjects';
 import { recordPoints, type Swept, strike } from './tracer';
 import { misstatements } from './truth';
 
-/** What came of one strike. */
+/** The result of one injection. */
 export interface Result {
   readonly subject: string;
-  /** Of an agent: what was struck. Of the set-up: what came after it. */
+  /** For an agent, the action under test. For the set-up, the recovery. */
   readonly action: string;
   readonly mode: Mode;
   readonly strike: string;
   readonly reached: boolean;
   /** The call depends on timing: neither this run nor a new recording made it, so there was nothing to test. */
   readonly absent?: true;
-  /** What was not as it has to be afterwards; empty when all ended well. */
+  /** The problems found afterwards. */
   readonly complaints: readonly string[];
-  /** What a struck action answered, when it lived. */
+  /** The action's return code and reason, unless it was killed. */
   readonly answer: string | undefined;
 }
 
@@ -33,10 +33,7 @@ const actions = ['start', 'stop'] as const;
 /** How long what an action left running may take to end, ms. */
 const settleMs = 8000;
 
-/**
- * Sweeps one agent: its start, on a node where it is stopped, and its stop, where it runs, struck at one point after another;
- * after each the cluster's own sequence, stop, start, monitor, has to find everything in order.
- */
+/** Injects a fault at each point of an agent's start and stop. The cluster's recovery (stop, start, monitor) must then succeed. */
 export class Sweep {
   /** The node while the agent is stopped, and the database's rows. */
   #before: NodePicture = {};
@@ -54,8 +51,8 @@ export class Sweep {
   }
 
   /**
-   * Strikes at as many points as `extent` says, leaving out those that are in `seen`, and tells of each. What it stands on has
-   * to run. Returns the names of all points.
+   * Injects faults at the points that `extent` selects, except those in `seen`, and reports each result. The agent's dependencies must be
+   * running. Returns the names of all points.
    */
   async run(
     modes: readonly Mode[],
@@ -63,7 +60,7 @@ export class Sweep {
     seen: ReadonlySet<string>,
     tell: (result: Result) => void,
   ): Promise<readonly string[]> {
-    // Once all through: what the first start makes is there in every later one.
+    // One cycle first, so that the snapshot includes what only the first start creates.
     await this.#must('start');
     this.#rows = await this.#lookAtRows();
     await this.#must('stop');
@@ -144,7 +141,7 @@ export class Sweep {
     return this.#database && rowsOf(this.agents, this.#database);
   }
 
-  /** After something was found wrong: the node as it is now is what the next strikes are compared with. */
+  /** After a problem, takes a new baseline snapshot for the following injections. */
   async #startAfresh(): Promise<void> {
     await this.#act('stop', this.subject.parameters);
     await this.agents.node.exec(['pkill', '-KILL', '--full', 'xcatha internal']);

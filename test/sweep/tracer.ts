@@ -8,7 +8,7 @@ import { type Point, pointsOf, tracedCalls } from './points';
 import type { Strike } from './strikes';
 import { parseTrace } from './trace';
 
-/** How what was struck ended. */
+/** The result of a run with an injected fault. */
 export interface Struck {
   readonly reached: boolean;
   /** What it answered; undefined when it was killed. */
@@ -19,10 +19,10 @@ const directory = '/var/lib/sweep';
 const driver = `${directory}/strike.py`;
 const log = `${directory}/trace`;
 const codeWhenStruck = 200;
-/** Longer than it takes to strike, µs. */
+/** How long strace delays the call, which must outlast the kill (µs). */
 const hold = 60_000_000;
 
-/** Runs what is swept, with these words before its own. */
+/** Runs the command under test with this prefix. */
 export type Swept = (through: readonly string[]) => Promise<Outcome>;
 
 /** Puts what the sweep needs on the node. */
@@ -30,7 +30,7 @@ export async function prepareTracer(node: LabNode): Promise<void> {
   await node.writeFile(driver, readFileSync(join(projectRoot(), 'test/sweep/strike.py'), 'utf8'));
 }
 
-/** Runs it as it is and returns the points it passed. Throws when it does not succeed. */
+/** Runs the command without a fault and returns its points. Throws if it fails. */
 export async function recordPoints(node: LabNode, swept: Swept): Promise<Point[]> {
   const through = ['strace', '-f', '--seccomp-bpf', '-q', '-ttt', '-y', '-s', '400', '-o', log];
   const outcome = await swept([...through, '-e', `trace=${tracedCalls.join(',')}`]);
@@ -38,7 +38,7 @@ export async function recordPoints(node: LabNode, swept: Swept): Promise<Point[]
   return pointsOf(parseTrace(await node.readFile(log)));
 }
 
-/** Runs it and strikes it. */
+/** Runs the command and injects the fault. */
 export async function strike(node: LabNode, swept: Swept, blow: Strike): Promise<Struck> {
   if (blow.how === 'command') return failingCommand(node, blow.point, () => swept([]));
   await node.run(['rm', '-f', log]);

@@ -1,7 +1,7 @@
 import type { AgentNode, Outcome } from '../conformance/agent-node';
 import type { Subject, SweptAction } from './subjects';
 
-/** What is wrong with the answer of an action in which something failed: it has to say so, and not to claim what is not. */
+/** Checks an action's response to a fault: a failure needs an exit reason, and the monitor must confirm a success. */
 export async function misstatements(
   agents: AgentNode,
   { agent, parameters }: Subject,

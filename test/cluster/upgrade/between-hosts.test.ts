@@ -10,7 +10,7 @@ setFileTimeout(900_000);
 
 const limit = { timeoutMs: 300_000 };
 
-test('a pair that e528c78 has left between its hosts is finished without options', async (t) => {
+test('a set-up that e528c78 ran on the first host only is completed without options', async (t) => {
   const packages = { old: await releasePackage('e528c78'), new: await makePackage('deb', 'bun') };
   const choices = { withoutXcatha: true, fencedBy: 'setup', words: ['--prefer', 'mn2'] } as const;
   const site = await Site.fresh('upgrade-between', (line) => t.comment(line), choices);

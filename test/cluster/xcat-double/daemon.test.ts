@@ -3,7 +3,7 @@ import type { Lab, LabNode } from '../../lab';
 import { waitFor, waitUntil } from '../../lab/processes';
 import { bringUpRecordedNode, xcat } from './support';
 
-// The double's daemon lives and dies as the real one was recorded to (recordings 10-*-systemctl-show, 14, 17, 18, 19, 79).
+// The stand-in's daemon starts, stops and fails like the real one (recordings 10-*-systemctl-show, 14, 17, 18, 19, 79).
 setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
@@ -17,7 +17,7 @@ const children = [
   'xcatd: install monitor',
 ];
 
-test('the unit is the real one in everything that counts', async (t) => {
+test('the unit has the same essential settings as the real one', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-daemon', t));
   t.match(await show('Type', 'Restart', 'RestartUSec', 'PIDFile', 'TimeoutStartUSec', 'TimeoutStopUSec', 'KillMode'), {
     Type: 'forking',
@@ -54,7 +54,7 @@ test('stop ends everything, start returns when it listens', async (t) => {
 });
 
 for (const child of children) {
-  test(`${child} dies: nobody replaces it, nobody notices`, async (t) => {
+  test(`if ${child} dies, it is not restarted and the unit stays active`, async (t) => {
     await node.run(['kill', '-9', await pidOf(child)]);
     const gone = child === 'xcatd: UDP listener' ? [child, 'xcatd: Discovery worker'] : [child];
     const left = [main, ...children].filter((title) => !gone.includes(title)).sort();
@@ -90,7 +90,7 @@ test('the main process killed with Restart=no: the unit fails, all is gone, star
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-test('TERM from outside is an orderly end', async (t) => {
+test('SIGTERM stops xcatd cleanly', async (t) => {
   await node.run(['kill', '-TERM', await pidOf(main)]);
   await waitUntil(async () => (await show('ActiveState')).ActiveState === 'inactive', 120_000, 'it has ended');
   t.same(await show('SubState', 'Result'), { SubState: 'dead', Result: 'success' });
@@ -140,7 +140,7 @@ test('the command of a killed client goes on, that of an interrupted one ends', 
   await waitFor(requests, ({ length }) => length === 0, 'the other one ends by itself');
 });
 
-test('busy: as many requests are under way as site.xcatmaxconnections lets, and one; the rest wait', async (t) => {
+test('xcatd runs site.xcatmaxconnections + 1 requests at once, and the rest wait', async (t) => {
   // A BMC is given up after 7 s then, not after 14.
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0.5\n');
   await xcat(node, ['mkdef', '-t', 'node', 'cn[1-6]', 'groups=all', 'mgt=ipmi', 'bmc=10.88.0.61']);
@@ -149,7 +149,7 @@ test('busy: as many requests are under way as site.xcatmaxconnections lets, and 
   const underWay = async () => (await node.exec(['pgrep', '-c', '-f', '^xcatd SSL: rpower'])).stdout.trim();
   const clients = xcat(node, ['sh', '-c', 'for n in 1 2 3 4 5 6; do rpower cn$n stat & done; wait']);
   await waitUntil(async () => (await underWay()) === '4', 120_000, 'four are under way');
-  t.equal((await xcat(node, ['lsxcatd', '-d'])).code, 0, 'who comes now is served in the end');
+  t.equal((await xcat(node, ['lsxcatd', '-d'])).code, 0, 'a further client is served eventually');
   t.match(
     await node.run(['journalctl', '-u', 'xcatd', '-n', '20']),
     /Current client count \(\d\) is greater than allowed \(3\)/,
@@ -171,7 +171,7 @@ test('an upgrade of the packages starts what was stopped, and enables nothing', 
   t.same(await states('is-enabled'), ['disabled', 'disabled']);
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());
 
 async function show(...properties: readonly string[]): Promise<Record<string, string>> {
   const text = await node.run(['systemctl', 'show', 'xcatd', '-p', properties.join(',')]);

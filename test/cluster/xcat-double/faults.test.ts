@@ -3,8 +3,7 @@ import type { Lab, LabNode } from '../../lab';
 import { failing, quiet } from './recorded';
 import { bringUpRecordedNode, replay, xcat } from './support';
 
-// What the double does when something is taken away from it, as the real one was recorded to do (recordings 36, 51 to 57, 72
-// to 75). Between the tests the node is whole again.
+// The stand-in reacts to faults like the real xCAT (recordings 36, 51 to 57, 72 to 75). The node is repaired between the tests.
 setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
@@ -19,7 +18,7 @@ const cannotOpen = [
 test('a management node', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-faults', t));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
-  // Without pauses it is started more often than systemd lets a unit be.
+  // Without pauses, the restarts would exceed systemd's start limit.
   const settings = '/etc/systemd/system/xcatd.service.d';
   await node.run(['mkdir', '-p', settings]);
   await node.writeFile(`${settings}/often.conf`, '[Unit]\nStartLimitIntervalSec=0\n');
@@ -41,7 +40,7 @@ test('the running daemon goes on with the data that it was started on', async (t
   await node.run(['mv', '/etc/xcat', '/etc/xcat.away']);
   await node.run(['ln', '-s', '/shared/other', '/etc/xcat']);
   const row = '"story","other",,';
-  t.notMatch((await xcat(node, ['tabdump', 'site'])).stdout, row, 'it does not know what the paths lead to');
+  t.notMatch((await xcat(node, ['tabdump', 'site'])).stdout, row, 'the running daemon does not see the new data');
   const made = quiet('mkdef -t node cn5 groups=all', '1 object definitions have been created or modified.');
   await replay(t, node, [made, quiet('nodels')]);
   const refusal =
@@ -50,7 +49,7 @@ test('the running daemon goes on with the data that it was started on', async (t
   const open = await node.run(['sh', '-c', 'ls -l /proc/$(pgrep -f "^xcatd: DB Access")/fd']);
   t.match(open, /-> \/etc\/xcat.away\/nodelist.sqlite\n/);
   await node.run(['systemctl', 'restart', 'xcatd']);
-  t.match((await xcat(node, ['tabdump', 'site'])).stdout, row, 'a new one does');
+  t.match((await xcat(node, ['tabdump', 'site'])).stdout, row, 'a restarted daemon sees it');
   await replay(t, node, [quiet('nodels')]);
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['rm', '-r', '/etc/xcat', '/shared/other']);
@@ -58,7 +57,7 @@ test('the running daemon goes on with the data that it was started on', async (t
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-test('xcatconfig -c: a new authority; of /root/.xcat a symbolic link goes, a mounted directory stays', async (t) => {
+test('xcatconfig -c creates a new CA, and replaces /root/.xcat if it is a link but not if it is a mount', async (t) => {
   const authority = () => node.run(['openssl', 'x509', '-noout', '-fingerprint', '-in', '/root/.xcat/ca.pem']);
   const first = await authority();
   await node.run(['mv', '/root/.xcat', '/shared/root.xcat']);
@@ -69,7 +68,7 @@ test('xcatconfig -c: a new authority; of /root/.xcat a symbolic link goes, a mou
   const second = await authority();
   t.not(second, first);
   await node.run(['mount', '--bind', '/shared/root.xcat', '/root/.xcat']);
-  t.equal(await authority(), first, 'what the link led to keeps the old ones');
+  t.equal(await authority(), first, "the link's former target keeps the old certificates");
   t.equal((await xcat(node, ['xcatconfig', '-c'])).code, 0);
   t.equal(
     await authority(),
@@ -82,7 +81,7 @@ test('xcatconfig -c: a new authority; of /root/.xcat a symbolic link goes, a mou
   await node.run(['mv', '/shared/root.xcat', '/root/.xcat']);
 });
 
-test('certificates of another installation', async (t) => {
+test('the client fails with the CA certificate of another installation', async (t) => {
   await node.run(['mv', '/root/.xcat', '/root/.xcat.away']);
   await node.run(['mkdir', '/root/.xcat']);
   const subject = ['-nodes', '-days', '10', '-subj', '/CN=xCAT CA'];
@@ -127,7 +126,7 @@ test('started without /etc/xCATMN: works, but is no management node', async (t) 
   await node.run(['systemctl', 'stop', 'xcatd']);
 });
 
-test('somebody else on port 3001: the start fails', async (t) => {
+test('the start fails if port 3001 is in use', async (t) => {
   const program = "import socket, time; s = socket.create_server(('0.0.0.0', 3001)); time.sleep(60)";
   const other = node.exec(['timeout', '20', 'python3', '-c', program]);
   await node.run(['bash', '-c', 'until : < /dev/tcp/127.0.0.1/3001; do sleep .1; done']);
@@ -139,7 +138,7 @@ test('somebody else on port 3001: the start fails', async (t) => {
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-test('site.master is an address that is not here', async (t) => {
+test('if site.master is unreachable, makedns hangs and makeconservercf fails', async (t) => {
   await xcat(node, ['chdef', '-t', 'site', `master=${lab.vip}`, `nameservers=${lab.vip}`]);
   const dns = await xcat(node, ['timeout', '6', 'makedns', '-n']);
   t.equal(dns.code, 124, 'makedns hangs');
@@ -150,10 +149,10 @@ test('site.master is an address that is not here', async (t) => {
   t.equal(consoles.code, 1);
   t.match(consoles.stderr, `Error: [xn1]: Unable to dispatch hierarchical sub-command to ${lab.vip}:3001.  Error: `);
   t.match(consoles.stderr, 'connect: No route to host at');
-  t.equal((await node.exec(['pgrep', '-f', '^xcatd SSL: makedns'])).code, 1, 'a lost client takes its command with it');
+  t.equal((await node.exec(['pgrep', '-f', '^xcatd SSL: makedns'])).code, 1, 'the command ends with its client');
 });
 
-test('with the address here, what names it works', async (t) => {
+test('once the node has the address in site.master, makedns and makeconservercf work', async (t) => {
   await node.run(['ip', 'address', 'add', `${lab.vip}/24`, 'dev', 'eth0', 'label', 'eth0:0']);
   t.match(await xcat(node, ['makedns', '-n']), { code: 0, stdout: /DNS setup is completed\n$/ });
   t.equal(await node.run(['dig', '+short', `@${lab.vip}`, 'xcatmn.xl.test']), `${lab.vip}\n`);
@@ -164,7 +163,7 @@ test('with the address here, what names it works', async (t) => {
   t.equal((await xcat(node, ['makeconservercf'])).code, 0);
 });
 
-test('a node that /etc/hosts does not know is lost in silence', async (t) => {
+test('makedns and makedhcp silently skip a node that is not in /etc/hosts', async (t) => {
   await xcat(node, ['mkdef', '-t', 'node', 'cn9', 'groups=all', 'ip=10.88.0.19', 'mac=52:54:00:00:00:19']);
   await replay(t, node, [quiet('makedhcp -a'), quiet('makedhcp -q cn9')]);
   t.equal((await xcat(node, ['makedns', '-n'])).code, 0);
@@ -182,7 +181,7 @@ test('named cannot start: makedns ends there, with 1 and no reason', async (t) =
   t.equal((await node.exec(['systemctl', 'is-active', 'named'])).stdout, 'active\n');
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());
 
 async function journal(): Promise<string> {
   return node.run(['journalctl', '-u', 'xcatd', '--no-pager', '-n', '60']);

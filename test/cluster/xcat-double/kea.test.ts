@@ -4,8 +4,8 @@ import { offeredAddress } from '../../lab/daemons';
 import { failing, quiet } from './recorded';
 import { bringUpRecordedNode, defineNode, replay, xcat } from './support';
 
-// makedhcp with Kea, as site.dhcpbackend chooses it; beside it ISC dhcpd, on the same node. Not recorded: told by xCAT's
-// source. One node for the whole file: each test goes on where the one before it ended.
+// makedhcp with Kea and ISC dhcpd on one node, selected by site.dhcpbackend. The expectations come from xCAT's source, not from recordings.
+// Each test continues from the previous one's state.
 setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
@@ -32,7 +32,7 @@ test('a management node on Debian 12, where Kea is not the default', async (t) =
   ]);
 });
 
-test('Kea chosen: its own complaint while it is down; makedhcp -n starts and enables it', async (t) => {
+test('with Kea selected but stopped, makedhcp fails until makedhcp -n starts and enables it', async (t) => {
   const isDown = 'Error: [xn1]: kea-dhcp4-server is not running. Please start the Kea DHCP service.';
   await replay(t, node, [
     quiet('chdef -t site dhcpbackend=kea', modified),
@@ -45,7 +45,7 @@ test('Kea chosen: its own complaint while it is down; makedhcp -n starts and ena
     quiet(`stat -c %a:%U:%G ${configuration}`, '640:root:_kea'),
     quiet('makedhcp -q cn1'),
   ]);
-  t.equal(await offeredAddress(lab.outside, '52:54:00:00:00:11'), '', 'nobody is known yet');
+  t.equal(await offeredAddress(lab.outside, '52:54:00:00:00:11'), '', 'no host is defined yet');
 });
 
 test('makedhcp -a writes the hosts into the configuration, and the running Kea serves them', async (t) => {
@@ -57,7 +57,7 @@ test('makedhcp -a writes the hosts into the configuration, and the running Kea s
   t.equal(await node.run(['systemctl', 'show', '-p', 'MainPID', 'kea-dhcp4-server']), before, 'it was not restarted');
 });
 
-test('a host whose name does not resolve is left out in silence', async (t) => {
+test('a host whose name does not resolve is silently skipped', async (t) => {
   await node.run(['sed', '-i', '/cn1/d', '/etc/hosts']);
   await replay(t, node, [quiet('makedhcp -a'), cn1IsKnown]);
   await replay(t, node, [
@@ -69,19 +69,23 @@ test('a host whose name does not resolve is left out in silence', async (t) => {
   await replay(t, node, [quiet('makehosts'), quiet('makedhcp -a'), cn1IsKnown]);
 });
 
-test('what Kea does not accept is not put in its place', async (t) => {
+test('a configuration that Kea rejects is not installed', async (t) => {
   const before = await node.readFile(configuration);
   await replay(t, node, [quiet('chdef -t network 10_88_0_0-255_255_255_0 dynamicrange=10.1.0.1-10.1.0.9', modified)]);
   const result = await xcat(node, ['makedhcp', '-n']);
   t.equal(result.code, 1);
   t.match(result.stderr, /^Error: \[xn1\]: Kea DHCPv4 configuration validation failed: /);
   t.equal(await node.readFile(configuration), before);
-  t.equal((await node.run(['ls', '/etc/kea'])).match(/\.xcat\./), null, 'nothing is left beside it');
-  t.equal(await offeredAddress(lab.outside, '52:54:00:00:00:11'), '10.88.0.11', 'and it serves what it served');
+  t.equal((await node.run(['ls', '/etc/kea'])).match(/\.xcat\./), null, 'no temporary file is left');
+  t.equal(
+    await offeredAddress(lab.outside, '52:54:00:00:00:11'),
+    '10.88.0.11',
+    'Kea still serves the old configuration',
+  );
   await replay(t, node, [quiet('chdef -t network 10_88_0_0-255_255_255_0 dynamicrange=', modified)]);
 });
 
-test('a server that is not installed, a value that xCAT does not know: errors', async (t) => {
+test('makedhcp fails if the selected backend is missing or unknown', async (t) => {
   await node.run(['mv', '/usr/sbin/kea-dhcp4', '/usr/sbin/kea-dhcp4.away']);
   const missing = "Error: [xn1]: The selected DHCP backend 'kea' is not available on this system.";
   await replay(t, node, [failing('makedhcp -n', 1, [], [missing]), failing('makedhcp -a', 1, [], [missing])]);
@@ -105,4 +109,4 @@ test('back to auto: ISC dhcpd on this distribution', async (t) => {
   t.equal(await offeredAddress(lab.outside, '52:54:00:00:00:11'), '10.88.0.11');
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());

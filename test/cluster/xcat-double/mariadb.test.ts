@@ -25,11 +25,11 @@ test('mysqlsetup works', async (t) => {
   const count = 'select count(*) from information_schema.tables where table_schema = "xcatdb"';
   t.equal(await node.run(['mariadb', '-N', '-e', count]), '73\n');
   const connections = 'select count(*) from information_schema.processlist where user = "xcatadmin"';
-  t.equal(await node.run(['mariadb', '-N', '-e', connections]), '1\n', 'DB Access holds on');
+  t.equal(await node.run(['mariadb', '-N', '-e', connections]), '1\n', 'DB Access keeps its connection');
   const grants = (host: string) => node.run(['mariadb', '-N', '-e', `show grants for 'xcatadmin'@'${host}'`]);
   t.match(await grants('localhost'), 'GRANT ALL PRIVILEGES ON `xcatdb`.*');
   t.match(await grants('10.88.0.1'), 'GRANT ALL PRIVILEGES ON `xcatdb`.*');
-  t.match(await grants('%'), /^GRANT USAGE ON [^\n]*\n$/, 'from elsewhere it may log in, and no more');
+  t.match(await grants('%'), /^GRANT USAGE ON [^\n]*\n$/, 'remote logins have no privileges');
 });
 
 test('the database stopped, and started again: xcatd recovers by itself', async (t) => {
@@ -68,7 +68,7 @@ test('a wrong password: the start blocks', async (t) => {
   t.equal(await state('xcatd'), 'activating');
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());
 
 async function state(unit: string): Promise<string> {
   return (await node.exec(['systemctl', 'is-active', unit])).stdout.trim();

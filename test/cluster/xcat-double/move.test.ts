@@ -49,7 +49,7 @@ test('MariaDB under the virtual address', async (t) => {
   await checkWithoutAddress(t, node);
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());
 
 function move(node: LabNode, engine: ServerEngine): Promise<void> {
   return moveToDatabaseServer(node, engine, { vip: lab.vip, addresses: lab.nodes.map(({ address }) => address) });
@@ -60,7 +60,7 @@ function lsxcatd(engine: string, user: string): string[] {
   return [`cfgloc=${engine}:${source}|${user}`, `dbengine=${engine}`, 'dbname=xcatdb', host, `dbadmin=${user}`];
 }
 
-/** The password stands where the real one leaves it too, closed to others, and nowhere else in the node. */
+/** Asserts that the password is only in the files where the real xCAT stores it, with mode 600. */
 async function checkSecrecy(t: Test, node: LabNode, files: readonly string[]): Promise<void> {
   const places = ['/etc', '/root', '/var', '/tmp', '/run', '/opt', '/install', '/tftpboot', '/home', '/shared'];
   const found = await node.exec(['grep', '-rlIs', databasePassword, ...places]);

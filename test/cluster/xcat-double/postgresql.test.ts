@@ -20,7 +20,7 @@ test('pgsqlsetup as shipped finds no PostgreSQL, and leaves xcatd stopped', asyn
   await replay(t, node, asShipped);
 });
 
-test('past that the schema is closed: it says that all is well, and xcatd cannot start', async (t) => {
+test('without access to the public schema, pgsqlsetup reports success but xcatd cannot start', async (t) => {
   await node.run(['ln', '-s', 'pgsqlsetup', '/opt/xcat/bin/pgsqlsetup.local']);
   await replay(t, node, [widened]);
   t.equal((await node.exec(['systemctl', 'is-active', 'xcatd'])).stdout, 'activating\n', 'it is tried again and again');
@@ -47,7 +47,7 @@ test('past that the schema is closed: it says that all is well, and xcatd cannot
   ]);
 });
 
-test('the database given to xcatadm and the dump restored: it works', async (t) => {
+test('xcatd works once xcatadm owns the database and the dump is restored', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await sql('ALTER DATABASE xcatdb OWNER TO xcatadm');
   const env = { XCATBYPASS: '1', XCATCFG: (await node.readFile('/etc/xcat/cfgloc')).trim() };
@@ -55,7 +55,11 @@ test('the database given to xcatadm and the dump restored: it works', async (t) 
   await node.run(['systemctl', 'start', 'xcatd']);
   await replay(t, node, [...onPostgresql, ...dumps]);
   t.equal((await node.run(['ls', '/tmp/pgd'])).trim().split('\n').length, 71);
-  t.match(await sql('SELECT count(*) FROM pg_stat_activity WHERE datname = $$xcatdb$$'), /^1$/m, 'DB Access holds on');
+  t.match(
+    await sql('SELECT count(*) FROM pg_stat_activity WHERE datname = $$xcatdb$$'),
+    /^1$/m,
+    'DB Access keeps its connection',
+  );
 });
 
 test('the database stopped, and started again: xcatd recovers by itself', async (t) => {
@@ -118,7 +122,7 @@ test('a wrong password: the start blocks', async (t) => {
   await node.run(['mv', '/etc/xcat/cfgloc.right', '/etc/xcat/cfgloc']);
 });
 
-test('without cfgloc the tables of old are back', async (t) => {
+test('without cfgloc, xcatd uses the old SQLite tables', async (t) => {
   await node.run(['mv', '/etc/xcat/cfgloc', '/etc/xcat/cfgloc.pg']);
   await node.run(['systemctl', 'start', 'xcatd']);
   const marker = 'tabdump -w key==marker site';
@@ -129,7 +133,7 @@ test('without cfgloc the tables of old are back', async (t) => {
   ]);
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());
 
 async function state(unit: string): Promise<string> {
   return (await node.exec(['systemctl', 'is-active', unit])).stdout.trim();

@@ -28,7 +28,7 @@ export function chtabWithout(reason: string): Recorded {
   return failing('chtab key=foo site.value=1', 1, [...unreached('site', reason), 'Table site does not exist.'], []);
 }
 
-/** A client that bypasses xcatd: it tells of the dead database many times, prints the header and ends with 0. */
+/** A client that bypasses xcatd reports the database error many times, prints the header and exits with 0. */
 export function bypassWithout(reason: string): Recorded {
   const site = (times: number) => Array.from({ length: times }, () => unreached('site', reason)).flat();
   const noModule = (name: string) => `Error loading module /opt/xcat/lib/perl/xCAT_plugin/${name}.pm  ...skipping`;

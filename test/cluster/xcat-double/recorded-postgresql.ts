@@ -87,7 +87,7 @@ const isStarted = [
 ];
 const configuration = '/etc/postgresql/15/main';
 
-/** The same with the pattern of its versions widened: past that, PostgreSQL 15 lets nobody make tables (22 and 22b). */
+/** pgsqlsetup with a wider version pattern. It then fails to create tables on PostgreSQL 15 (recordings 22 and 22b). */
 export const widened: Recorded = {
   argv: words('pgsqlsetup.local -i -V -a 10.88.0.1 -a 10.88.0.100'),
   env: { XCATPGPW: recordedPassword },

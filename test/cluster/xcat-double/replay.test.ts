@@ -37,7 +37,8 @@ test('objects and rows are written', (t) => replay(t, node, writing));
 
 test('DNS, DHCP and consoles are served by the real servers', (t) => replay(t, node, services));
 
-test('strangers and dead places', (t) => replay(t, node, strangers));
+test('unreachable servers and clients without certificates give the recorded output', (t) =>
+  replay(t, node, strangers));
 
 test('XCATBYPASS runs in the client', (t) => replay(t, node, bypassing));
 
@@ -69,13 +70,13 @@ test('a dump brings everything back', async (t) => {
   t.equal((await node.run(['ls', '/root/dump'])).trim().split('\n').length, 71);
 });
 
-test('while xcatd is down', async (t) => {
+test('commands give the recorded output while xcatd is down', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await replay(t, node, down);
   const restored = await xcat(node, ['restorexCATdb', '-p', '/root/dump']);
-  t.equal(restored.code, 0, 'a restore that restored nothing still says 0');
+  t.equal(restored.code, 0, 'restorexCATdb exits with 0 although it restored nothing');
   t.equal(restored.stdout, 'Restore of Database Complete.\n');
   t.equal(restored.stderr.match(/^Error running tabrestore/gm)?.length, 71);
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());

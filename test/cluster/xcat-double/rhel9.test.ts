@@ -10,7 +10,7 @@ setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 
-test('xcatconfig enables what it finds under the names there', async (t) => {
+test('xcatconfig enables the services by their Red Hat unit names', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-rhel9', t, 'rhel9'));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await replay(t, node, [
@@ -100,4 +100,4 @@ test('goconserver running: makeconservercf is refused; stopped: conserver takes 
   ]);
 });
 
-test('the lab goes', () => lab.down());
+test('the lab is taken down', () => lab.down());

@@ -4,13 +4,13 @@ import { type AgentNode, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { call, faulty, monitor, type ServerCases, type ServerUnderTest, vip } from './stage';
 
-/** A server that does not let xCAT in, or not at the address. */
+/** Cases in which xCAT cannot log in to the server or reach it. */
 export const access: ServerCases = {
-  'no connection is left': noConnections,
-  'a password that it does not accept': wrongPassword,
-  'xCAT has no tables in it': noTables,
-  'the address is not on this node': noAddress,
-  'it came up before the address and does not listen there': deafServer,
+  'exhausted connections degrade the deep monitor': noConnections,
+  'a wrong password fails start and degrades the deep monitor': wrongPassword,
+  'a missing site table fails the deep monitor and start': noTables,
+  'start fails without the virtual address': noAddress,
+  'start recovers a server that was started before the virtual address': deafServer,
 };
 
 async function noConnections(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
@@ -23,21 +23,21 @@ async function noConnections(t: Test, agents: AgentNode, server: ServerUnderTest
   succeeds(t, await call(agents, server, 'start'));
   for (const text of server.fewConnections) await node.run(server.sql(text));
   await restart();
-  // Each is in before anybody else asks: a monitor could take the last place for a moment, and the client would be turned away.
+  // Connect all clients first: a monitor could briefly take the last connection, and a client would be refused.
   const hold = ['sh', '-c', 'setsid --fork "$@" </dev/null 2>/dev/null | grep -q held', 'sh', ...server.holdConnection];
   for (let held = 0; held < server.connections; held++)
     await waitUntil(async () => (await node.exec(hold)).code === 0, 120_000, 'a client holds a connection');
   const full = faulty(server, 'the database server has no connection left');
   const said = { code: 190, id: 'db-connections' } as const;
   fault(t, await monitor(agents, server, 10), { ...full, ...said, action: 'monitor 10' });
-  // Depth 0 asks nobody.
+  // Depth 0 does not connect.
   fault(t, await monitor(agents, server), { ...full, action: 'monitor', code: 0 });
   await node.run(['pkill', '-x', server.holdConnection[0] ?? '']);
   const asSuperuser = async () => (await node.exec(server.sql('SELECT 1'))).code === 0;
   await waitUntil(asSuperuser, 120_000, 'the others are gone');
   for (const text of server.manyConnections) await node.run(server.sql(text));
   await restart();
-  succeeds(t, await monitor(agents, server, 10), 'there is one again');
+  succeeds(t, await monitor(agents, server, 10), 'a connection is available again');
 }
 
 async function wrongPassword(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
@@ -48,14 +48,14 @@ async function wrongPassword(t: Test, agents: AgentNode, server: ServerUnderTest
   const refused = await call(agents, server, 'start');
   const situation = faulty(server, 'the database server refuses the password in cfgloc');
   fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-access' });
-  t.notMatch(refused.stderr, secret, 'the password is not told');
+  t.notMatch(refused.stderr, secret, 'the password is not printed');
   await agents.node.writeFile('/etc/xcat/cfgloc', cfgloc, 0o600);
   succeeds(t, await call(agents, server, 'start'), 'with the right one');
   // Changed while it runs: neither a restart nor the other node would be let in.
   await agents.node.writeFile('/etc/xcat/cfgloc', wrong, 0o600);
   const degraded = await monitor(agents, server, 10);
   fault(t, degraded, { ...situation, action: 'monitor 10', code: 190, id: 'db-access' });
-  t.notMatch(degraded.reason, /\.secret\.|connection to server/, 'nothing of our own doing is told');
+  t.notMatch(degraded.reason, /\.secret\.|connection to server/, 'the reason omits internal details');
   fault(t, await monitor(agents, server), { ...situation, action: 'monitor', code: 0 });
   await agents.node.writeFile('/etc/xcat/cfgloc', cfgloc, 0o600);
   succeeds(t, await monitor(agents, server, 10), 'the right one again');
@@ -73,17 +73,17 @@ async function noTables(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
 }
 
 async function noAddress(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
-  succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is away');
+  succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is stopped');
   const refused = await call(agents, server, 'start', 40_000);
   const situation = faulty(server, 'the virtual address is not on the node');
   fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-not-on-vip' });
-  t.match(refused.reason, agents.lab.vip, 'and where');
+  t.match(refused.reason, agents.lab.vip, 'the reason names the address');
   succeeds(t, await call(agents, server, 'stop'), 'stop');
   succeeds(t, await agents.call('xcat-vip', 'start', vip(agents)), 'the address is up');
 }
 
 async function deafServer(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
-  succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is away');
+  succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is stopped');
   await agents.node.run(['systemctl', 'start', server.unit]);
   succeeds(t, await agents.call('xcat-vip', 'start', vip(agents)), 'the address is up');
   succeeds(t, await call(agents, server, 'start'), 'start');

@@ -6,14 +6,14 @@ import { mounted } from '../shareddata/stage';
 import { SickStorage, stuckProcesses } from '../sickstorage';
 import { attach, call, detach, faulty, isGone, monitor, type ServerCases, type ServerUnderTest, shared } from './stage';
 
-/** What is wrong with its data, or with what that lies on. */
+/** Faults of the server's data and storage. */
 export const data: ServerCases = {
-  'its data is of another version': otherVersion,
-  'its data is not there': noData,
-  'its data belongs to the number that its account has on the other node': otherNumber,
-  'its data is damaged': damaged,
-  'no room on its disk': diskFull,
-  'storage that hangs': deadStorage,
+  'start fails on data of another server version': otherVersion,
+  'start fails on an empty data directory': noData,
+  "start corrects the owner of data that has the other node's uid": otherNumber,
+  "start fails on damaged data and quotes the server's error": damaged,
+  'on a full disk, start fails and stop succeeds': diskFull,
+  'hung storage fails the deep monitor': deadStorage,
 };
 
 async function otherVersion(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
@@ -57,8 +57,8 @@ async function otherNumber(t: Test, agents: AgentNode, server: ServerUnderTest):
   await node.run(['chown', '-R', `--from=${before[0]}`, '4711:4712', ...trees]);
   succeeds(t, await call(agents, server, 'start'), 'start');
   succeeds(t, await monitor(agents, server, 10), 'monitor at depth 10');
-  t.same(await Promise.all(places.map(owner)), before, 'it is the account of this node that has it');
-  t.equal(await node.run(['find', ...trees, '-uid', '4711', '-o', '-gid', '4712']), '', 'all of it');
+  t.same(await Promise.all(places.map(owner)), before, 'the local account owns the data');
+  t.equal(await node.run(['find', ...trees, '-uid', '4711', '-o', '-gid', '4712']), '', 'no file has the other ids');
   succeeds(t, await call(agents, server, 'stop'), 'stop');
 }
 
@@ -70,7 +70,11 @@ async function damaged(t: Test, agents: AgentNode, server: ServerUnderTest): Pro
   const situation = faulty(server, 'the data of the database server is damaged');
   const refused = await call(agents, server, 'start');
   fault(t, refused, { ...situation, action: 'start', code: 1, id: 'db-down' });
-  t.match(refused.reason?.slice(0, 128), server.vital.words, 'what the cluster keeps of it says why');
+  t.match(
+    refused.reason?.slice(0, 128),
+    server.vital.words,
+    'the part of the reason that Pacemaker keeps gives the cause',
+  );
   succeeds(t, await call(agents, server, 'stop'), 'stop');
   await node.run(['mv', `${file}.well`, file]);
 }

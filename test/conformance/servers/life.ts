@@ -6,10 +6,10 @@ import { attach, call, faulty, isGone, mainPid, monitor, type ServerCases, type 
 
 /** A server from start to stop, and what ends it otherwise. */
 export const life: ServerCases = {
-  'started and stopped, each twice': startAndStop,
-  'killed with -9, it is seen and recovers its log': killedServer,
-  "its death is no failure of xCAT's services, and does not hold up their stop": servicesAbove,
-  'somebody has stopped it (SIGSTOP)': suspendedServer,
+  'start and stop are idempotent': startAndStop,
+  'a killed server fails the monitor and recovers at the next start': killedServer,
+  'a dead server neither fails xcat-services nor delays its stop': servicesAbove,
+  'a suspended server fails the monitor, and can be restarted and stopped': suspendedServer,
   'after a power cut nothing is active, and it recovers': powerCut,
 };
 

@@ -5,7 +5,7 @@ import { mountData, mounted } from '../shareddata/stage';
 /** What the cases need to know of a database server on Debian. */
 export interface ServerUnderTest {
   readonly engine: 'postgresql' | 'mariadb';
-  /** As its makers write it. */
+  /** The product's name. */
   readonly name: string;
   readonly unit: string;
   readonly program: string;
@@ -15,9 +15,9 @@ export interface ServerUnderTest {
   readonly versionFile: string;
   /** A version that no server here can work on. */
   readonly otherVersion: string;
-  /** A file in it without whose content it does not come up, and what the exit reason then quotes of the server's own words. */
+  /** A data file that the server needs to start, and the error that the exit reason quotes if it is damaged. */
   readonly vital: { readonly file: string; readonly words: RegExp };
-  /** Words that run an SQL text as the server's superuser. */
+  /** The command that runs SQL as the superuser. */
   sql(text: string, database?: string): string[];
   /** SQL that allows very few connections, and takes that back; it may need a restart. */
   readonly fewConnections: readonly string[];
@@ -25,7 +25,7 @@ export interface ServerUnderTest {
   readonly needsRestart: boolean;
   /** A configuration file that keeps an idle server from reading and writing. Without one it may do so at any time. */
   readonly idleSettings?: { readonly file: string; readonly text: string };
-  /** Words that print "held" and hold a connection for a minute, and how many of them leave none for xCAT. */
+  /** A command that prints "held" and holds a connection for a minute, and the number of them that exhausts the connections. */
   readonly holdConnection: readonly string[];
   readonly connections: number;
   /** More cases of this server alone. */
@@ -34,7 +34,7 @@ export interface ServerUnderTest {
 
 export const agent = 'xcat-db';
 
-/** Cases by what they show. */
+/** The cases by title. */
 export type ServerCases = Readonly<
   Record<string, (t: Test, agents: AgentNode, server: ServerUnderTest) => Promise<void>>
 >;

@@ -5,11 +5,11 @@ import { type AgentNode, sharedDirectory, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, type Cases, never, startBelow, xcat } from './stage';
 
-/** What goes with the management node from one host to the other. One host plays both here. */
+/** State that moves with the management node. One host simulates both nodes. */
 export const carried: Cases = {
-  "names in the management node's /etc/hosts that stand in no table": names,
-  'the ssh key of root that compute nodes let in': rootKey,
-  'a console that xCAT defines while the console server runs': laterConsole,
+  'entries in /etc/hosts that are in no table move with the group': names,
+  "root's ssh key moves with the group": rootKey,
+  'a new console is served without restarting the console server': laterConsole,
 };
 
 const luggage = `${sharedDirectory}/.xcatha/luggage`;
@@ -25,20 +25,24 @@ async function names(t: Test, agents: AgentNode): Promise<void> {
   await node.writeFile('/etc/hosts', `${own}${printer}\n`);
   succeeds(t, await act(agents, 'start', dns));
   t.match(await resolve('printer.xl.test'), '10.88.0.77');
-  t.match(await node.readFile(`${luggage}/hosts.json`), printer, 'it is put down for the next node');
+  t.match(await node.readFile(`${luggage}/hosts.json`), printer, 'the entry is saved for the next node');
   t.notMatch(await node.readFile(`${luggage}/hosts.json`), /"(127|10\.88\.0\.(1|100)) /, 'nothing else is');
   await node.run(['sed', '-i', '$ a 10.88.0.78 late.xl.test', '/etc/hosts']);
   succeeds(t, await act(agents, 'stop'));
-  t.equal(await node.readFile('/etc/hosts'), `${own}${printer}\n10.88.0.78 late.xl.test\n`, 'what is his stays here');
+  t.equal(
+    await node.readFile('/etc/hosts'),
+    `${own}${printer}\n10.88.0.78 late.xl.test\n`,
+    "the administrator's entries stay on this host",
+  );
 
-  // The other one, which has never heard of them; and a power cut in the middle of its term.
+  // Simulate the other host, which lacks these entries, and a power cut while it is active.
   await node.writeFile('/etc/hosts', own);
   for (const end of ['stop', 'power cut']) {
     succeeds(t, await act(agents, 'start', dns));
     const text = await node.readFile('/etc/hosts');
     t.equal(text.split(printer).length, 2, 'it is there, once');
     t.match(await resolve('printer.xl.test'), '10.88.0.77', 'and in DNS');
-    t.match(await resolve('late.xl.test'), '10.88.0.78', 'so is one that was added in the last term');
+    t.match(await resolve('late.xl.test'), '10.88.0.78', 'an entry added while the other host was active resolves too');
     t.match(await resolve('cn1.xl.test'), '10.88.0.11', 'nodes are made from the tables');
     if (end === 'stop') {
       succeeds(t, await act(agents, 'stop'));
@@ -50,7 +54,7 @@ async function names(t: Test, agents: AgentNode): Promise<void> {
   }
   succeeds(t, await act(agents, 'start', { ...dns, ...never }), 'after the power cut');
   t.equal((await node.readFile('/etc/hosts')).split(printer).length, 2);
-  // Taken out in one place, it is out everywhere; the line of a node that is gone does not come back.
+  // A deleted entry must not come back at the next start.
   await node.run(['sed', '-i', '/room 3/d', '/etc/hosts']);
   await xcat(node, 'mkdef', '-t', 'node', 'cn9', 'groups=all');
   await node.run(['sed', '-i', '$ a 10.88.0.19 cn9', '/etc/hosts']);
@@ -102,9 +106,13 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   // Here xCAT was configured, so this node's key is the one that compute nodes let in.
   const before = await keysPicture(node);
   succeeds(t, await act(agents, 'start'));
-  t.equal(await keysPicture(node), before, 'a key that is let in is not touched');
-  t.match(await node.run(['stat', '-c', '%a %U', `${luggage}/root-keys.json`]), '600 root', "for root's eyes only");
-  // A new one, of which compute nodes are told later: by then no file of this node changes any more.
+  t.equal(await keysPicture(node), before, 'an authorized key is not changed');
+  t.match(
+    await node.run(['stat', '-c', '%a %U', `${luggage}/root-keys.json`]),
+    '600 root',
+    'only root can read the saved key',
+  );
+  // A new key is authorized only later, without any further change to a local file.
   const makeKey = "ssh-keygen -q -t rsa -N '' -C new -f /root/.ssh/id_rsa";
   await node.run(['sh', '-c', `mkdir /root/first && mv /root/.ssh/id_rsa* /root/first && ${makeKey}`]);
   const ofRole = await key();
@@ -125,7 +133,7 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
     t.match(await node.run(['stat', '-c', '%a %U', '/root/.ssh/id_rsa']), '600 root');
     const derived = await node.run(['ssh-keygen', '-y', '-f', '/root/.ssh/id_rsa']);
     const authorized = await node.readFile('/install/postscripts/_ssh/authorized_keys');
-    t.match(authorized, derived.split(' ')[1] ?? 'no key', 'compute nodes let it in');
+    t.match(authorized, derived.split(' ')[1] ?? 'no key', 'compute nodes authorize the key');
     if (end === 'kill') await agents.kill('xcat-services', 'stop', {}, 1200);
     if (end === 'power cut') {
       await agents.losePower();

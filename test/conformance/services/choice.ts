@@ -4,14 +4,14 @@ import { type AgentNode, ends, succeeds } from '../agent-node';
 import { act, agent, type Cases, clock, logSince, monitorUntil, never, running, xcat } from './stage';
 import { goconserver } from './standins';
 
-/** Which services run, and by which programs, where that is not the same everywhere. */
+/** The selection of services and of their implementations. */
 export const choice: Cases = {
-  'a site without a domain has no DNS of xCAT': withoutDomain,
-  'a name in /etc/hosts that no name server takes': oddName,
-  'Kea instead of ISC dhcpd': kea,
-  'a name server that ran before the address came': earlyNameServer,
-  'a distribution that nobody has described': unknownDistribution,
-  'the console server that is in use, of two': consoleServers,
+  'named is not started without site.domain': withoutDomain,
+  'an invalid name in /etc/hosts only degrades the resource': oddName,
+  'site.dhcpbackend=kea replaces ISC dhcpd with Kea': kea,
+  'start restarts a name server that does not listen on the virtual address': earlyNameServer,
+  'the services start on an unknown distribution': unknownDistribution,
+  'of two installed console servers, the one last used starts': consoleServers,
 };
 
 async function withoutDomain(t: Test, agents: AgentNode): Promise<void> {
@@ -19,7 +19,7 @@ async function withoutDomain(t: Test, agents: AgentNode): Promise<void> {
   const dhcp = await node.readFile('/etc/dhcp/dhcpd.conf');
   await xcat(node, 'chtab', 'key=domain', 'site.value=');
   const since = await clock(node);
-  // Whether makedhcp can do without a domain is xCAT's affair: it is asked all the same.
+  // makedhcp still runs. Whether it works without a domain is up to xCAT.
   const patience = { critical: 'xcatd,named', retries: '1' };
   succeeds(t, await act(agents, 'start', { services: 'xcatd,named,dhcpd', regenerate: 'always', ...patience }));
   await xcat(node, 'chtab', 'key=domain', 'site.value=xl.test');
@@ -29,10 +29,10 @@ async function withoutDomain(t: Test, agents: AgentNode): Promise<void> {
   t.match(log, /start dhcpd \[(Passed|Failed)\]/);
   t.strictSame(await runs(node, ['named']), []);
   const outcome = await agents.monitor(agent, { critical: 'xcatd' });
-  t.notMatch(outcome.reason ?? '', 'named', 'nobody misses it');
+  t.notMatch(outcome.reason ?? '', 'named', 'the monitor does not report named');
 }
 
-/** makedns fails of it, and the management node runs all the same. */
+/** The name makes makedns fail, but the start succeeds. */
 async function oddName(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const few = { services: 'xcatd,named', retries: '1', regenerate: 'always' };
@@ -41,7 +41,7 @@ async function oddName(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['sed', '-i', '$a 10.66.0.4 my_printer', '/etc/hosts']);
   succeeds(t, await act(agents, 'start', few), 'with it');
   const outcome = await agents.monitor(agent, few);
-  ends(t, outcome, 190, 'make-outdated', 'which is said');
+  ends(t, outcome, 190, 'make-outdated', 'the monitor reports the name');
   t.match(outcome.reason, /^\[make-outdated\] named may lack entries: .*my_printer/);
   const names = await node.run(['cat', '/shared/xcat/.xcatha/luggage/hosts.json']);
   t.notMatch(names, 'my_printer', 'it does not go to the other node');
@@ -58,7 +58,7 @@ async function kea(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', few));
   await xcat(node, 'chtab', 'key=dhcpbackend', 'site.value=kea');
   succeeds(t, await act(agents, 'start', few), 'with the other one running');
-  t.strictSame(await runs(node, units), ['kea-dhcp4-server'], 'that one had to go');
+  t.strictSame(await runs(node, units), ['kea-dhcp4-server'], 'ISC dhcpd was stopped');
   t.match(await xcat(node, 'makedhcp', '-q', 'cn1'), '10.88.0.11', 'it knows the compute node');
   t.match(await node.run(['ss', '-Hlunp', 'sport = :67']), 'kea-dhcp4');
   for (const unit of units) t.not((await node.exec(['systemctl', 'is-enabled', unit])).stdout.trim(), 'enabled', unit);
@@ -68,9 +68,9 @@ async function kea(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'start', { ...few, ...never }), 'and comes back');
   await node.run(['rm', '/run/resource-agents/xcatha/services.json']);
   succeeds(t, await act(agents, 'stop', few));
-  t.strictSame(await runs(node, units), [], 'a stop that remembers nothing ends it all the same');
+  t.strictSame(await runs(node, units), [], 'stop ends the server even without its saved state');
 
-  // The choice of the table cannot be had: what is there serves, and the log says so.
+  // The configured DHCP server is missing, so the installed one runs and the log says so.
   const files = ['/usr/lib/systemd/system/kea-dhcp4-server.service', '/etc/init.d/kea-dhcp4-server'];
   const hidden = 'for file; do mv "$file" "/run/away$(dirname "$file" | tr / _)"; done; systemctl daemon-reload';
   await node.run(['sh', '-c', hidden, 'sh', ...files]);
@@ -86,7 +86,7 @@ async function kea(t: Test, agents: AgentNode): Promise<void> {
 async function earlyNameServer(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   succeeds(t, await act(agents, 'start', { ...never, services: 'xcatd,named' }));
-  // Deaf to the address on purpose, as one that has looked at the interfaces before: it listens on the node's own.
+  // Make named listen on loopback only, as if it had scanned the interfaces before the address was added.
   const options = '/etc/bind/named.conf';
   const text = await node.readFile(options);
   t.match(text, 'directory "/var/lib/bind/";', 'the configuration is what makedns wrote');
@@ -96,7 +96,7 @@ async function earlyNameServer(t: Test, agents: AgentNode): Promise<void> {
   const before = await node.run(['systemctl', 'show', '-p', 'MainPID', 'named']);
   succeeds(t, await act(agents, 'start', { ...never, services: 'xcatd,named' }));
   const after = await node.run(['systemctl', 'show', '-p', 'MainPID', 'named']);
-  t.not(after, before, 'it was started anew');
+  t.not(after, before, 'named was restarted');
   t.match(await node.run(['dig', '+short', '@10.88.0.100', 'cn1.xl.test']), '10.88.0.11');
   succeeds(t, await act(agents, 'start', { ...never, services: 'xcatd,named' }));
   t.equal(await node.run(['systemctl', 'show', '-p', 'MainPID', 'named']), after, 'one that answers is left alone');

@@ -2,13 +2,13 @@ import type { Test } from 'tap';
 import { type AgentNode, ends, sharedDirectory, succeeds } from '../agent-node';
 import { act, agent, type Cases, clock, logSince, startBelow, stopBelow, xcat } from './stage';
 
-/** What DNS, DHCP and consoles know lies with the data. One host plays both here. */
+/** DNS, DHCP and console data is kept on the shared storage. One host simulates both nodes. */
 export const knowledge: Cases = {
-  'what DNS and DHCP know is there after a power cut, and nothing is made anew': powerCut,
-  'interfaces of other names': otherInterfaces,
-  'edits by hand go only on request, and leave a copy': keptEdits,
-  'a site without consoles is asked once; its first one is there on the next node': laterConsoles,
-  'DNS whose configuration is lost without a copy, while xcatd is away': unmadeWithoutXcatd,
+  'DNS and DHCP data survives a power cut without being regenerated': powerCut,
+  "the DHCP configuration is adapted to this node's interface names": otherInterfaces,
+  'manual edits are overwritten only with regenerate=always, and a copy is kept': keptEdits,
+  'an empty console configuration is generated once, and the first console survives a move': laterConsoles,
+  'a lost DNS configuration is regenerated once xcatd is back': unmadeWithoutXcatd,
   'DNS that xcat-network has taken over outlasts a stop of xcat-services': takenOver,
 };
 
@@ -32,7 +32,7 @@ async function powerCut(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['sed', '-i', `s/^bind:x:${before}:/bind:x:777:/`, '/etc/passwd']);
   await startBelow(t, agents);
   succeeds(t, await act(agents, 'start', few), 'the next management node');
-  t.equal(await madeAt(agents), made, 'nothing was made anew');
+  t.equal(await madeAt(agents), made, 'nothing was regenerated');
   t.equal(
     (await node.run(['dig', '+short', '@10.88.0.100', 'fresh.xl.test'])).trim(),
     '10.88.0.99',
@@ -41,7 +41,7 @@ async function powerCut(t: Test, agents: AgentNode): Promise<void> {
   t.match(await xcat(node, 'makedhcp', '-q', 'cn7'), '10.88.0.17', 'a host of makedhcp');
   t.match(await node.readFile('/etc/hosts'), /^10\.88\.0\.17 cn7 /m, 'a line of makehosts');
   const owners = await node.run(['find', '/var/lib/bind', '-user', before]);
-  t.equal(owners, '', 'the files belong to the account as this host numbers it');
+  t.equal(owners, '', 'no file has the former uid');
   succeeds(t, await agents.monitor('xcat-services', few, 10));
   succeeds(t, await act(agents, 'stop', few));
   await node.run(['sed', '-i', `s/^bind:x:777:/bind:x:${before}:/`, '/etc/passwd']);
@@ -50,8 +50,8 @@ async function powerCut(t: Test, agents: AgentNode): Promise<void> {
     '-c',
     `rm -r ${notes}/service-*.json ${sharedDirectory}/var/lib/bind ${sharedDirectory}/etc/bind`,
   ]);
-  succeeds(t, await act(agents, 'start', few), 'with nothing that was put down');
-  t.not(await madeAt(agents), made, 'all is made anew');
+  succeeds(t, await act(agents, 'start', few), 'start without saved data');
+  t.not(await madeAt(agents), made, 'the configuration is regenerated');
 }
 
 /** When makedns has written its configuration. */
@@ -117,10 +117,10 @@ async function laterConsoles(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['rm', `${notes}/service-conserver.json`]);
   succeeds(t, await act(agents, 'start', consoles), 'no node has a console');
   const written = await writtenAt();
-  succeeds(t, await agents.monitor(agent, consoles), 'nobody misses the console server');
+  succeeds(t, await agents.monitor(agent, consoles), 'the monitor does not expect a console server');
   succeeds(t, await act(agents, 'stop', consoles));
   succeeds(t, await act(agents, 'start', consoles), 'the next management node');
-  t.equal(await writtenAt(), written, 'xCAT did not have to say so again');
+  t.equal(await writtenAt(), written, 'the configuration was not regenerated');
 
   await xcat(node, 'chdef', '-t', 'node', 'cn1', 'cons=ipmi');
   await xcat(node, 'makeconservercf');
@@ -131,7 +131,7 @@ async function laterConsoles(t: Test, agents: AgentNode): Promise<void> {
   t.equal((await node.exec(['systemctl', 'is-active', 'conserver-server'])).stdout, 'active\n');
 }
 
-/** xcatd has to make it anew, and nobody else would notice that it does not. */
+/** Only xcatd can regenerate the configuration, and only this monitor would notice that it has not. */
 async function unmadeWithoutXcatd(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const others = { except: 'network' };
@@ -143,12 +143,12 @@ async function unmadeWithoutXcatd(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.call(agent, 'stop', network, beside));
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['rm', `${sharedDirectory}/etc/bind/named.conf`, `${notes}/accepted-named.json`]);
-  succeeds(t, await agents.call(agent, 'start', network, beside), 'what else there is starts');
-  succeeds(t, await monitor(), 'it waits for xcatd, which is missed by its own resource');
+  succeeds(t, await agents.call(agent, 'start', network, beside), 'the other services start');
+  succeeds(t, await monitor(), 'the monitor succeeds while xcatd is down, which xcat-services reports');
   await node.run(['systemctl', 'start', 'xcatd']);
-  ends(t, await monitor(), 1, 'service-down', 'nobody has xcatd make it');
+  ends(t, await monitor(), 1, 'service-down', 'the monitor fails once xcatd could regenerate the configuration');
   succeeds(t, await agents.call(agent, 'stop', network, beside));
-  succeeds(t, await agents.call(agent, 'start', network, beside), 'what the cluster does then');
+  succeeds(t, await agents.call(agent, 'start', network, beside), "the cluster's restart");
   t.match(await node.run(['dig', '+short', '@10.88.0.100', 'cn1.xl.test']), '10.88.0.11');
   succeeds(t, await monitor());
   succeeds(t, await agents.call(agent, 'stop', network, beside));

@@ -4,17 +4,17 @@ import { type AgentNode, ends, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, agent, below, type Cases, monitorUntil, never, running, startBelow, units } from './stage';
 
-/** Started, watched, stopped, killed: whatever the services are. */
+/** Lifecycle cases that apply to all services. */
 export const life: Cases = {
-  'started and stopped, each twice': startAndStop,
-  'what is lost is noticed': losses,
-  'what needs no xcatd comes back by itself, alone': backAlone,
-  'a web server that does not serve /install': webServer,
-  "services of the user's own choice": chosenServices,
-  'stop takes down what does not want to end': unwillingServices,
-  'what xCAT starts again while they are stopped is stopped too': startedMeanwhile,
+  'start and stop are idempotent': startAndStop,
+  'the monitor detects a stopped or killed service': losses,
+  'systemd restarts a killed network service, and no other': backAlone,
+  'the deep monitor detects a web server that does not serve /install': webServer,
+  'the parameter services selects what is started': chosenServices,
+  'stop ends suspended and stray xcatd processes': unwillingServices,
+  'stop also ends a service that xCAT restarts meanwhile': startedMeanwhile,
   'after a power cut nothing is active, and nothing has started at boot': powerCut,
-  "never on the node's own data": ownData,
+  'start fails if the shared data is not attached': ownData,
 };
 
 async function startAndStop(t: Test, agents: AgentNode): Promise<void> {
@@ -44,13 +44,13 @@ async function startAndStop(t: Test, agents: AgentNode): Promise<void> {
     '-c',
     'stat -c %a /run/systemd/system/*.d /run/systemd/system/*.d/50-xcatha.conf',
   ]);
-  t.strictSame([...new Set(dropIns.trim().split('\n'))], ['755', '644'], 'what is made is for all to read');
+  t.strictSame([...new Set(dropIns.trim().split('\n'))], ['755', '644'], 'the drop-ins are world-readable');
   for (const turn of ['stop', 'stop again']) {
     succeeds(t, await act(agents, 'stop'), turn);
     ends(t, await act(agents, 'monitor'), 7, undefined, 'probe');
   }
   const mounts = await node.run(['cat', '/proc/self/mountinfo']);
-  t.notMatch(mounts, / \/(etc|var\/lib)\/(bind|dhcp) /, 'what they know is not on the shared data any more');
+  t.notMatch(mounts, / \/(etc|var\/lib)\/(bind|dhcp) /, 'the DNS and DHCP directories are detached');
 }
 
 async function losses(t: Test, agents: AgentNode): Promise<void> {
@@ -80,7 +80,7 @@ async function losses(t: Test, agents: AgentNode): Promise<void> {
   }
 }
 
-/** Nobody else notices, not even the cluster. */
+/** The restart affects neither the other services nor the monitor. */
 async function backAlone(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const pidOf = async (unit: string) =>
@@ -93,7 +93,7 @@ async function backAlone(t: Test, agents: AgentNode): Promise<void> {
     succeeds(t, await agents.call(agent, 'monitor', {}, { interval: 20_000, timeoutMs: 30_000 }), `${unit} was killed`);
     const after = await pids();
     const others = units.filter((_unit, index) => before[index] !== after[index]);
-    t.strictSame(others, [unit], 'it alone was started anew');
+    t.strictSame(others, [unit], 'only that unit was restarted');
   }
 }
 
@@ -138,7 +138,7 @@ async function chosenServices(t: Test, agents: AgentNode): Promise<void> {
 async function unwillingServices(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   succeeds(t, await act(agents, 'start', never));
-  // Started by hand, outside its unit; and one that does not hear the polite request.
+  // One process that cannot handle SIGTERM, and one that was started outside the unit.
   await node.run(['pkill', '-STOP', '--full', '^xcatd: SSL listener']);
   await node.run(['sh', '-c', `setsid bash -c 'exec -a "xcatd: stray" sleep 600' </dev/null >/dev/null 2>&1 &`]);
   await node.run(['ip', 'address', 'delete', '10.88.0.100/24', 'dev', 'eth0']);
@@ -177,7 +177,7 @@ async function powerCut(t: Test, agents: AgentNode): Promise<void> {
   };
   const before = await reloads();
   succeeds(t, await act(agents, 'start', never));
-  t.equal(await reloads(), before, 'systemd knows all since the boot, and is not told anew in a takeover');
+  t.equal(await reloads(), before, 'a takeover needs no daemon-reload');
 }
 
 async function ownData(t: Test, agents: AgentNode): Promise<void> {

@@ -53,13 +53,13 @@ async function guest(t: Test, agents: AgentNode): Promise<void> {
   await waitUntil(() => isActive(agents), 120_000, 'the NFS server runs');
   succeeds(t, await act(agents, 'start', never));
   succeeds(t, await agents.monitor(agent));
-  t.match((await log(agents)).at(-1), /^exportfs -ra/, 'what stands at its paths now is exported');
+  t.match((await log(agents)).at(-1), /^exportfs -ra/, 'the attached paths are exported again');
   for (const end of ['with what start knew', 'with all forgotten']) {
     if (end !== 'with what start knew') await node.run(['rm', '/run/resource-agents/xcatha/services.json']);
     succeeds(t, await act(agents, 'stop'), end);
     t.ok(await isActive(agents), 'the server goes on');
     t.equal((await log(agents)).at(-1), started, 'after a restart');
-    t.match(await node.readFile('/var/lib/nfs/etab'), /^\/missing\t[^\n]*\n$/, 'with what is not of the role');
+    t.match(await node.readFile('/var/lib/nfs/etab'), /^\/missing\t[^\n]*\n$/, "the site's other exports remain");
     t.equal((await node.exec(['systemctl', 'is-enabled', 'nfs-server'])).stdout.trim(), 'enabled', 'as at boot');
     if (end === 'with what start knew') succeeds(t, await act(agents, 'start', never));
   }

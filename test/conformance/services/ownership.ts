@@ -5,13 +5,13 @@ import { act, agent, type Cases, never, running, startBelow, stopBelow, xcat } f
 
 /** Whose data a daemon works on, and who restarts it. */
 export const ownership: Cases = {
-  "what was started on the node's own data is not taken over": startedBefore,
-  'xcatd works on other tables than those that are there': otherTables,
+  'daemons that were started on local data are restarted': startedBefore,
+  'the deep monitor fails if xcatd has other tables open than those in /etc/xcat': otherTables,
   'a restart by hand is no failure': restartedByHand,
-  'somebody has changed site.master': otherMaster,
+  'a changed site.master only degrades the resource': otherMaster,
 };
 
-/** The daemons that an upgrade of xCAT, or a hand, may have started on a standby. */
+/** The daemons that an xCAT upgrade or an administrator may have started on a passive node. */
 const daemons = ['xcatd', 'named', 'isc-dhcp-server', 'conserver-server'] as const;
 
 async function startedBefore(t: Test, agents: AgentNode): Promise<void> {
@@ -31,7 +31,7 @@ async function startedBefore(t: Test, agents: AgentNode): Promise<void> {
   );
   succeeds(t, await act(agents, 'start'));
   const after = await mainPids(agents);
-  for (const unit of daemons) if (before[unit] !== '0') t.not(after[unit], before[unit], `${unit} was started anew`);
+  for (const unit of daemons) if (before[unit] !== '0') t.not(after[unit], before[unit], `${unit} was restarted`);
   t.notMatch(await xcat(node, 'tabdump', 'site'), 'of-the-standby', 'xcatd works on the shared tables');
   succeeds(t, await agents.monitor(agent, {}, 10), 'monitor at depth 10');
   succeeds(t, await act(agents, 'start', never), 'start again');
@@ -46,7 +46,7 @@ async function mainPids({ node }: AgentNode): Promise<Record<string, string>> {
   return Object.fromEntries(await Promise.all(pids));
 }
 
-/** As if somebody had put other tables into its place, and it went on with those that it began with. */
+/** Replaces the tables while xcatd keeps the original ones open. */
 async function otherTables(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const alone = { ...never, services: 'xcatd' };

@@ -18,7 +18,7 @@ import {
 export const agent = 'xcat-services';
 /** The units that the cluster owns, in the catalogue's order. The lab's own chrony runs on every node. */
 export const units = ['xcatd', 'named', 'isc-dhcp-server', 'conserver-server', 'apache2'];
-/** What a start with these makes is not made anew: it takes a third of the time. */
+/** Skips regeneration, which cuts the start to a third of the time. */
 export const never: Parameters = { regenerate: 'never' };
 
 /** The members of the group before this one. */
@@ -28,7 +28,7 @@ export const below: readonly [AgentName, Parameters][] = [
   ['xcat-db', {}],
 ];
 
-/** Cases by what they show; each begins with the members below started and nothing else, and ends somewhere, with them started. */
+/** The cases by title. Each begins with only the preceding group members started, and must leave them started. */
 export type Cases = Readonly<Record<string, (t: Test, agents: AgentNode) => Promise<void>>>;
 
 /** Tests both builds with these cases, in a lab of this name. CONFORMANCE_CASE selects cases by parts of their names, separated by `|`. */
@@ -49,7 +49,7 @@ export function testServices(labName: string, cases: Cases): void {
   }
 }
 
-/** Prepares the stage, and clears it at the end: the node's own files are what they were. */
+/** Starts the preceding members, runs the cases and stops the members. Asserts that the local files are unchanged. */
 async function onStage(t: Test, agents: AgentNode, play: () => Promise<void>): Promise<void> {
   const before = await ownPicture(agents.node);
   await startBelow(t, agents);
@@ -58,13 +58,13 @@ async function onStage(t: Test, agents: AgentNode, play: () => Promise<void>): P
   t.equal(await ownPicture(agents.node), before, "the node's own names and keys are as before, byte for byte");
 }
 
-/** Runs a case there: afterwards nothing is left of it. */
+/** Runs a case, stops the services, and asserts that nothing is left. */
 async function perform(t: Test, agents: AgentNode, run: Cases[string]): Promise<void> {
   const asManagementNode = await namesPicture(agents.node);
   const keys = await keysPicture(agents.node);
   await run?.(t, agents).catch(async (error: unknown) => {
     t.error(error);
-    // What breaks off must not take the next case with it.
+    // An aborted case must not fail the next one.
     await startBelow(t, agents);
   });
   succeeds(t, await act(agents, 'stop'), 'stop');
@@ -105,7 +105,7 @@ export async function running(node: LabNode, among: readonly string[] = units): 
   return [...active, ...stray.stdout.split('\n').filter(Boolean)];
 }
 
-/** What monitor says as soon as it says this code: a process that was killed takes a moment to be gone. */
+/** Repeats the monitor until it returns this code. A killed process takes a moment to exit. */
 export function monitorUntil(agents: AgentNode, code: number, depth = 0): Promise<Outcome> {
   const monitor = () => agents.monitor(agent, {}, depth);
   return waitFor(monitor, (outcome) => outcome.code === code, `the monitor returns ${code}`);

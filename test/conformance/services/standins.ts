@@ -1,7 +1,7 @@
 import type { LabNode } from '../../lab';
 import { sharedDirectory } from '../agent-node';
 
-/** A program that this machine cannot run (it is not packaged, or the kernel has no part in it), played by a small script. */
+/** A script that replaces a program that is not packaged or lacks kernel support. */
 export interface StandIn {
   install(node: LabNode): Promise<void>;
   remove(node: LabNode): Promise<void>;
@@ -48,7 +48,7 @@ signal.pause()
   ['/etc/goconserver'],
 );
 
-/** What the stand-ins of NFS were asked to do, a line each, with what stood there in that moment. */
+/** The log of the NFS stand-ins: one line per call, with the state at that moment. */
 export const nfsLog = '/run/nfs.log';
 
 /**

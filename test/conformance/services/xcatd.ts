@@ -6,17 +6,17 @@ import { type AgentNode, ends, type Parameters, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, agent, type Cases, monitorUntil, never, running, xcat } from './stage';
 
-/** Nothing but what these cases are about. */
+/** Runs only xcatd. */
 const alone: Parameters = { ...never, services: 'xcatd' };
 
-/** xcatd in every sort of trouble that systemd does not notice, each with a reason of its own. */
+/** Faults of xcatd that systemd does not detect, each with its own exit reason. */
 export const daemon: Cases = {
-  'a process of xcatd dies': lostChildren,
-  'xcatd is stopped by a signal': stopped,
-  'xcatd is busy': busy,
-  'the database does not let xcatd in': waiting,
-  'the ports of xcatd belong to somebody else': takenPorts,
-  "xcatd's certificates are gone, or of another authority than root's": certificates,
+  'the monitor fails if a child process of xcatd dies': lostChildren,
+  'the monitor fails if xcatd is suspended or does not answer': stopped,
+  'the deep monitor waits for a busy xcatd': busy,
+  'start fails if xcatd cannot connect to its database': waiting,
+  'start fails if another program has a port of xcatd': takenPorts,
+  'the deep monitor fails if certificates are missing or from different CAs': certificates,
 };
 
 async function lostChildren(t: Test, agents: AgentNode): Promise<void> {
@@ -31,7 +31,7 @@ async function lostChildren(t: Test, agents: AgentNode): Promise<void> {
     await agents.node.run(['pkill', '-KILL', ...words]);
     const outcome = await monitorUntil(agents, 1);
     const situation = `a process of xcatd died: ${what}`;
-    // As long as it is new, what is missing may be to come.
+    // Right after a start, a missing child may still appear.
     fault(t, outcome, { agent, situation, action: 'monitor', code: 1, id });
     t.match(outcome.reason, says);
     await agents.node.run(['systemctl', 'restart', 'xcatd']);
@@ -49,11 +49,11 @@ async function stopped(t: Test, agents: AgentNode): Promise<void> {
   t.match(short.reason, /is stopped \(SIGSTOP\): xcatd: SSL listener/);
   await node.run(['pkill', '-CONT', '--full', '^xcatd: SSL listener']);
   succeeds(t, await agents.monitor(agent));
-  // A request that is never answered, whatever the reason: nobody takes what is sent to the port.
+  // Drop the packets to the port, so that requests are never answered.
   await node.run(['nft', 'add table inet deaf; add chain inet deaf in { type filter hook input priority 0; }']);
   await node.run(['nft', 'add rule inet deaf in tcp dport 3001 drop']);
   const situation = 'xcatd takes requests and never answers them';
-  // By /proc it looks well.
+  // Depth 0 only reads /proc.
   fault(t, await agents.monitor(agent), { agent, situation, action: 'monitor', code: 0 });
   const deep = await agents.monitor(agent, {}, 10);
   await node.run(['nft', 'delete table inet deaf']);
@@ -89,7 +89,7 @@ async function waiting(t: Test, agents: AgentNode): Promise<void> {
   fault(t, outcome, { agent, situation, action: 'start', code: 1, id: 'xcatd-waits' });
   t.match(outcome.reason, /waits for its database on 10\.88\.0\.100/);
   t.notMatch(outcome.reason, 'VerySecret7');
-  t.strictSame(await running(node), [], 'it does not wait on behind our back');
+  t.strictSame(await running(node), [], 'no waiting xcatd is left');
 }
 
 async function takenPorts(t: Test, agents: AgentNode): Promise<void> {
@@ -148,7 +148,7 @@ async function certificates(t: Test, agents: AgentNode): Promise<void> {
     // A mount over the place that the path leads to hides what is there.
     const place = (await node.run(['readlink', '-f', path])).trim();
     await node.run(['mount', ...(instead ? ['--bind', instead, place] : ['-t', 'tmpfs', 'none', place])]);
-    succeeds(t, await agents.monitor(agent), `${what}: by /proc it looks well`);
+    succeeds(t, await agents.monitor(agent), `${what}: depth 0 succeeds`);
     const outcome = await agents.monitor(agent, {}, 10);
     await node.run(['umount', place]);
     const situation = `the certificates of xcatd do not work: ${what}`;

@@ -39,7 +39,7 @@ export async function startAndStop(t: Test, { agents, node }: Scene): Promise<vo
     succeeds(t, await agents.monitor(agent, parameters), 'monitor');
     const first = await node.readFile(sign('mn1'));
     succeeds(t, await agents.monitor(agent, parameters), 'monitor again');
-    t.not(await node.readFile(sign('mn1')), first, 'monitor shows that the owner lives');
+    t.not(await node.readFile(sign('mn1')), first, 'the monitor advances the heartbeat');
     t.same(JSON.parse(await node.readFile(owner)), record);
     t.strictSame((await node.run(['ls', '-A', `${mounted}/.xcatha`])).match(/\.(probe|new)\S*/), null);
     for (const turn of ['stop', 'stop again']) {
@@ -108,7 +108,7 @@ export async function twoSets(t: Test, { agents, node }: Scene): Promise<void> {
     await alone(second, first, `${first.id} went first`);
     succeeds(t, await act(second, 'stop'));
   }
-  // A resource that is told the paths of another one, and never ran here, leaves them to it.
+  // Stopping a resource that never ran here must not detach another resource's identical paths.
   succeeds(t, await act(main, 'start'));
   succeeds(t, await agents.call(agent, 'stop', data, { env: { OCF_RESOURCE_INSTANCE: 'its-double' } }));
   succeeds(t, await act(main, 'monitor', 60_000), 'it goes on, and the data is still its own');
@@ -179,16 +179,16 @@ export async function replacedPath(t: Test, { agents, node }: Scene): Promise<vo
   const original = await node.readFile(`${client}/client-cred.pem`);
   succeeds(t, await agents.call(agent, 'start', data));
   await replaceClient(node, 'first');
-  ends(t, await agents.monitor(agent, data), 190, 'path-replaced', 'somebody may still be at work there');
+  ends(t, await agents.monitor(agent, data), 190, 'path-replaced', 'the directory may still be changing');
   succeeds(t, await agents.call(agent, 'stop', data), 'a move in this very moment');
-  t.equal(await node.readFile(`${client}/client-cred.pem`), 'first\n', 'takes it along');
+  t.equal(await node.readFile(`${client}/client-cred.pem`), 'first\n', 'the stop copies the new content');
   t.equal(await node.readFile(`${client}.xcatha-before/client-cred.pem`), original, 'the former content is kept');
 
   succeeds(t, await agents.call(agent, 'start', data));
   await replaceClient(node, 'second');
   const monitor = () => agents.monitor(agent, data);
   const ready = await waitFor(monitor, ({ code }) => code !== 190, 'the directory has stopped changing');
-  ends(t, ready, 1, 'path-replaced', 'nobody is any more');
+  ends(t, ready, 1, 'path-replaced', 'the directory has stopped changing');
   t.match(ready.reason, /\/root\/\.xcat: .* this restart copies it into the shared data$/);
   ends(t, await agents.monitor(agent, data, 10), 190, 'path-replaced', 'one failure is enough');
   await unmountData(node);
@@ -205,7 +205,7 @@ export async function busyPath(t: Test, { agents, node }: Scene): Promise<void> 
     succeeds(t, await agents.call(agent, 'start', parameters));
     await node.run(['sh', '-c', 'cd /etc/xcat && exec setsid sleep 600 </dev/null >/dev/null 2>&1 &']);
     succeeds(t, await agents.call(agent, 'stop', parameters), attach);
-    // On a disk that the other node mounts next nobody may stay.
+    // No process may keep using a disk that the other node mounts next.
     t.equal((await node.exec(['pkill', '--full', 'sleep 600'])).code, attach === 'bind' ? 1 : 0);
   }
 }
@@ -213,7 +213,7 @@ export async function busyPath(t: Test, { agents, node }: Scene): Promise<void> 
 export async function mountedImage(t: Test, { agents, node }: Scene): Promise<void> {
   const place = '/run/image';
   await node.run(['mkdir', '-p', place]);
-  // What a container has none of, being no machine.
+  // Containers have no loop device nodes.
   await node.run(['mknod', '/dev/loop-control', 'c', '10', '237']);
   for (let number = 0; number < 8; number++) await node.run(['mknod', `/dev/loop${number}`, 'b', '7', `${number}`]);
   for (const attach of ways) {
@@ -237,5 +237,5 @@ export async function stopRegardless(t: Test, { agents }: Scene): Promise<void> 
     succeeds(t, await agents.call(agent, 'start', data));
     succeeds(t, await agents.call(agent, 'stop', parameters), JSON.stringify(parameters));
   }
-  ends(t, await agents.call(agent, 'stop', {}), 6, 'bad-parameter', 'nothing known of what to stop');
+  ends(t, await agents.call(agent, 'stop', {}), 6, 'bad-parameter', 'stop without parameters or saved state');
 }

@@ -11,12 +11,12 @@ export async function powerCut(t: Test, { agents, node }: Scene): Promise<void> 
     await agents.losePower();
     await mountData(node);
     const standing = (await node.exec(['test', '/etc/xcat', '-ef', `${mounted}/etc/xcat`])).code === 0;
-    t.equal(standing, attach === 'symlink', 'links stand, bind mounts do not');
+    t.equal(standing, attach === 'symlink', 'links survive the boot, bind mounts do not');
     ends(t, await agents.call(agent, 'monitor', parameters), 7, undefined, `${attach}: probe`);
     succeeds(
       t,
       await agents.call(agent, 'start', parameters),
-      'the record is of an earlier life of this node: no waiting',
+      "start does not wait for this node's record from an earlier boot",
     );
     succeeds(t, await agents.monitor(agent, parameters));
     await agents.losePower();

@@ -13,19 +13,19 @@ export async function otherOwner(t: Test, { agents, node }: Scene): Promise<void
   const heart = setInterval(() => void node.writeFile(sign('mn2'), `${++beats}`, 0o600), 300);
   const refused = await agents.call(agent, 'start', { ...data, owner_timeout: '10s' });
   clearInterval(heart);
-  ends(t, refused, 1, 'owned', 'while it lives');
+  ends(t, refused, 1, 'owned', "while the owner's heartbeat advances");
   t.match(refused.reason, /mn2/, 'the owner is named');
   succeeds(t, await agents.call(agent, 'stop', data));
   t.match(JSON.parse(await node.readFile(owner)), { node: 'mn2', state: 'held' }, 'stop leaves it alone');
 
   await write(stranger);
   const short = await agents.call(agent, 'start', { ...data, owner_timeout: '60s' });
-  ends(t, short, 1, 'owned', 'no time to watch it');
+  ends(t, short, 1, 'owned', 'the operation timeout is shorter than owner_timeout');
   t.match(short.reason, /owner_timeout/);
 
   const taken = await agents.call(agent, 'start', data);
   succeeds(t, taken, 'after it was silent for owner_timeout');
-  t.equal((await node.exec(['test', '-e', sign('mn2')])).code, 1, 'and its sign of life is taken away');
+  t.equal((await node.exec(['test', '-e', sign('mn2')])).code, 1, "the former owner's heartbeat file is removed");
   succeeds(t, await agents.call(agent, 'stop', data));
 
   await write({ ...stranger, state: 'released' });
@@ -40,7 +40,7 @@ export async function lostOwner(t: Test, { agents, node }: Scene): Promise<void>
   const own = await node.readFile(owner);
   const life = await node.readFile(sign('mn1'));
   await node.run(['rm', sign('mn1')]);
-  ends(t, await agents.monitor(agent, data), 1, 'owner-lost', 'its sign of life is gone');
+  ends(t, await agents.monitor(agent, data), 1, 'owner-lost', 'the heartbeat file is missing');
   await node.writeFile(owner, JSON.stringify(stranger), 0o600);
   const taken = await agents.monitor(agent, data);
   ends(t, taken, 1, 'owner-lost', 'another node took it');

@@ -7,12 +7,12 @@ export const paths = ['/install', '/etc/xcat', '/root/.xcat', '/tftpboot'];
 /** Where the shared directory is mounted, so that the mount can be taken away. */
 export const mounted = '/mnt/data';
 export const owner = `${mounted}/.xcatha/owner.json`;
-/** The signs of life of this node and of the other one. */
+/** The path of a node's heartbeat file. */
 export const sign = (node: string) => `${mounted}/.xcatha/owner.alive.${node}`;
 export const data: Parameters = { directory: mounted, owner_timeout: '2s' };
 export const ways = ['symlink', 'bind'] as const;
 
-/** What a case plays on. */
+/** The fixture that each case receives. */
 export interface Scene {
   readonly agents: AgentNode;
   readonly node: LabNode;

@@ -16,7 +16,7 @@ export async function directoryUnmounted(t: Test, { agents, node }: Scene): Prom
     succeeds(t, await agents.call(agent, 'stop', parameters), `${attach}: stop`);
     for (const path of paths) t.equal((await node.exec(['mountpoint', '-q', path])).code === 0, false, path);
     await mountData(node);
-    succeeds(t, await agents.call(agent, 'start', parameters), 'the record is of this very node: no waiting');
+    succeeds(t, await agents.call(agent, 'start', parameters), "start does not wait for this node's own record");
     succeeds(t, await agents.call(agent, 'stop', parameters));
   }
 }
@@ -65,7 +65,7 @@ export async function deadStorage(t: Test, { agents, node }: Scene): Promise<voi
     ends(t, await agents.call(agent, 'monitor', parameters), 7, undefined, 'probe');
     ends(t, await agents.call(agent, 'start', parameters), 1, 'storage-hung', `${attach}: start`);
     await dead.end();
-    succeeds(t, await agents.call(agent, 'start', parameters), 'it lives again');
+    succeeds(t, await agents.call(agent, 'start', parameters), 'start after the storage has recovered');
     succeeds(t, await agents.call(agent, 'stop', parameters));
   }
 }
