@@ -79,7 +79,7 @@ export class Campaign {
     const cleanedUp = kind.requestsMove ? await cleanUpTarget(site, site.other(await site.waitActive())) : [];
     const active = await site.waitActive();
     const scene = { site, active, standby: site.other(active) };
-    const [struckAt, clock, processors] = [observer.now(), Date.now(), processorTime()];
+    const [injectedAt, clock, processors] = [observer.now(), Date.now(), processorTime()];
     const { what, mendedAt, trouble } = await inflict(kind, scene, random, client.now);
     const { problem, possibleAt } = trouble
       ? { problem: trouble, possibleAt: mendedAt }
@@ -87,7 +87,7 @@ export class Campaign {
     const log = this.log.news();
     const idle = idleSince(processors);
     const unattended = {
-      sights: client.sights.filter(({ at }) => at >= struckAt),
+      sights: client.sights.filter(({ at }) => at >= injectedAt),
       possibleAt,
       consequences: await this.consequences(scene, clock, log),
       may: kind.may,

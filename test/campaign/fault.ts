@@ -14,7 +14,7 @@ export interface Scene {
 }
 
 /** A fault that has struck. */
-export interface Blow {
+export interface InjectedFault {
   /** Where, and with what, for the report. */
   readonly what: string;
   /** Lasts as long as the fault does, and takes away what keeps the cluster from mending the rest. Nothing to do when absent. */
@@ -34,7 +34,7 @@ export interface Kind {
   readonly leavesOneWell: boolean;
   /** Whether an administrator asks for a move as a part of it. */
   readonly requestsMove?: boolean;
-  strike(scene: Scene, random: Random): Promise<Blow>;
+  inject(scene: Scene, random: Random): Promise<InjectedFault>;
 }
 
 /** Lets a fault strike and waits until it is over. Tells from when on, by the clock `now`, the fault itself keeps nobody from serving. */
@@ -44,19 +44,19 @@ export async function inflict(
   random: Random,
   now: () => number,
 ): Promise<{ what: string; mendedAt: number; trouble?: string }> {
-  const struckAt = now();
+  const injectedAt = now();
   let what = 'it did not strike';
   try {
-    const blow = await kind.strike(scene, random);
-    what = blow.what;
-    const [overAt] = await Promise.all([outlast(blow, scene).then(now), blow.tidy?.()]);
-    return { what, mendedAt: kind.leavesOneWell ? struckAt : overAt };
+    const injected = await kind.inject(scene, random);
+    what = injected.what;
+    const [overAt] = await Promise.all([outlast(injected, scene).then(now), injected.tidy?.()]);
+    return { what, mendedAt: kind.leavesOneWell ? injectedAt : overAt };
   } catch (error) {
     return { what, mendedAt: now(), trouble: (error as Error).message };
   }
 }
 
-async function outlast({ mend }: Blow, { active, standby }: Scene): Promise<void> {
+async function outlast({ mend }: InjectedFault, { active, standby }: Scene): Promise<void> {
   await mend?.();
   if (!active.hasPower() && !standby.hasPower()) await Promise.all([active.boot(), standby.boot()]);
 }

@@ -6,7 +6,7 @@ import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { killAgent } from './agents';
-import type { Blow, Kind, Scene } from './fault';
+import type { InjectedFault, Kind, Scene } from './fault';
 import type { Random } from './random';
 
 const plannedMove: Kind = {
@@ -15,7 +15,7 @@ const plannedMove: Kind = {
   may: ['a move'],
   leavesOneWell: true,
   requestsMove: true,
-  strike: beginMove,
+  inject: beginMove,
 };
 
 /** All that can happen to a pair of hosts, one thing at a time. */
@@ -25,24 +25,24 @@ export const kinds: readonly Kind[] = [
     weight: 6,
     may: ['a move', 'fencing'],
     leavesOneWell: true,
-    strike: ({ active }) => cutPower(active),
+    inject: ({ active }) => cutPower(active),
   },
   {
     name: 'power cut: passive node',
     weight: 2,
     may: ['fencing'],
     leavesOneWell: true,
-    strike: ({ standby }) => cutPower(standby),
+    inject: ({ standby }) => cutPower(standby),
   },
   {
     name: 'power cut: both nodes',
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: false,
-    strike: async ({ active, standby }) => {
+    inject: async ({ active, standby }) => {
       const nodes = [active, standby];
-      const blow = await cutPower(...nodes);
-      return { ...blow, mend: async () => void (await Promise.all(nodes.map((node) => node.boot()))) };
+      const injected = await cutPower(...nodes);
+      return { ...injected, mend: async () => void (await Promise.all(nodes.map((node) => node.boot()))) };
     },
   },
   {
@@ -50,7 +50,7 @@ export const kinds: readonly Kind[] = [
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: false,
-    strike: async ({ site, active }, random) => {
+    inject: async ({ site, active }, random) => {
       site.lab.setFencing('refuse');
       await active.powerCut();
       return lasting(random.between(5, 40), active.name, async () => site.lab.setFencing('work'));
@@ -61,49 +61,49 @@ export const kinds: readonly Kind[] = [
     weight: 3,
     may: ['a move'],
     leavesOneWell: true,
-    strike: ({ active }, random) => pullCables(random.between(3, 40), [active], ['lan']),
+    inject: ({ active }, random) => pullCables(random.between(3, 40), [active], ['lan']),
   },
   {
     name: 'LAN cable pulled: passive node',
     weight: 1,
     may: [],
     leavesOneWell: true,
-    strike: ({ standby }, random) => pullCables(random.between(3, 40), [standby], ['lan']),
+    inject: ({ standby }, random) => pullCables(random.between(3, 40), [standby], ['lan']),
   },
   {
     name: 'LAN cable pulled: both nodes',
     weight: 3,
     may: ['a move'],
     leavesOneWell: false,
-    strike: ({ active, standby }, random) => pullCables(random.between(5, 45), [active, standby], ['lan']),
+    inject: ({ active, standby }, random) => pullCables(random.between(5, 45), [active, standby], ['lan']),
   },
   {
     name: 'corosync cable pulled',
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: true,
-    strike: ({ active }, random) => pullCables(random.between(1, 30), [active], ['cluster']),
+    inject: ({ active }, random) => pullCables(random.between(1, 30), [active], ['cluster']),
   },
   {
     name: 'all cables pulled: active node',
     weight: 2,
     may: ['a move', 'fencing'],
     leavesOneWell: true,
-    strike: ({ active }, random) => pullCables(random.between(3, 40), [active], ['lan', 'cluster']),
+    inject: ({ active }, random) => pullCables(random.between(3, 40), [active], ['lan', 'cluster']),
   },
   {
     name: 'storage hangs: active node',
     weight: 2,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: true,
-    strike: ({ site, active }, random) => hangStorage(site, [active], random),
+    inject: ({ site, active }, random) => hangStorage(site, [active], random),
   },
   {
     name: 'storage hangs: both nodes',
     weight: 2,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: false,
-    strike: ({ site, active, standby }, random) => hangStorage(site, [active, standby], random),
+    inject: ({ site, active, standby }, random) => hangStorage(site, [active, standby], random),
   },
   {
     name: 'a daemon is killed',
@@ -111,21 +111,21 @@ export const kinds: readonly Kind[] = [
     // After the third failure in an hour.
     may: ['a move'],
     leavesOneWell: true,
-    strike: ({ site, active }, random) => signal(active, 'KILL', random.pick(daemons(site))),
+    inject: ({ site, active }, random) => signal(active, 'KILL', random.pick(daemons(site))),
   },
   {
     name: 'a daemon is stopped (SIGSTOP)',
     weight: 4,
     may: ['a move'],
     leavesOneWell: true,
-    strike: ({ site, active }, random) => signal(active, 'STOP', random.pick(daemons(site))),
+    inject: ({ site, active }, random) => signal(active, 'STOP', random.pick(daemons(site))),
   },
   {
     name: 'an agent is killed: monitor',
     weight: 2,
     may: ['a move'],
     leavesOneWell: true,
-    strike: async ({ active }) => ({ what: `${active.name}, ${await killAgent(active, ['monitor'])}` }),
+    inject: async ({ active }) => ({ what: `${active.name}, ${await killAgent(active, ['monitor'])}` }),
   },
   {
     name: 'an agent is killed: start or stop',
@@ -133,7 +133,7 @@ export const kinds: readonly Kind[] = [
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: true,
     requestsMove: true,
-    strike: async (scene, random) => {
+    inject: async (scene, random) => {
       const [node, action] = random.pick([[scene.active, 'stop'] as const, [scene.standby, 'start'] as const]);
       const delayMs = random.between(0, 400);
       // Beside another fault the node may have no power any more. The move's constraint has to be cleared all the same.
@@ -150,7 +150,7 @@ export const kinds: readonly Kind[] = [
     weight: 4,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: true,
-    strike: ({ active, standby }, random) =>
+    inject: ({ active, standby }, random) =>
       signal(random.pick([active, standby]), 'KILL', random.pick(clusterPrograms)),
   },
   plannedMove,
@@ -184,26 +184,26 @@ function together(name: string, parts: readonly Kind[], pauseMs: number): Kind {
     may: parts.flatMap(({ may }) => may),
     leavesOneWell: parts.includes(plannedMove) && parts.every(({ leavesOneWell }) => leavesOneWell),
     requestsMove: parts.some(({ requestsMove }) => requestsMove),
-    strike: async (scene, random) => {
-      const blows: Blow[] = [];
+    inject: async (scene, random) => {
+      const faults: InjectedFault[] = [];
       for (const part of parts) {
-        if (blows.length > 0) await sleep(pauseMs);
-        const blow = await part.strike(scene, random).catch((error: unknown) => {
+        if (faults.length > 0) await sleep(pauseMs);
+        const injected = await part.inject(scene, random).catch((error: unknown) => {
           if (scene.site.lab.nodes.every((node) => node.hasPower())) throw error;
           return { what: 'no longer possible' };
         });
-        blows.push({ ...blow, what: `${part.name} (${blow.what})` });
+        faults.push({ ...injected, what: `${part.name} (${injected.what})` });
       }
       return {
-        what: blows.map(({ what }) => what).join(' + '),
-        mend: async () => void (await Promise.all(blows.map(({ mend }) => mend?.()))),
-        tidy: async () => void (await Promise.all(blows.map(({ tidy }) => tidy?.()))),
+        what: faults.map(({ what }) => what).join(' + '),
+        mend: async () => void (await Promise.all(faults.map(({ mend }) => mend?.()))),
+        tidy: async () => void (await Promise.all(faults.map(({ tidy }) => tidy?.()))),
       };
     },
   };
 }
 
-async function cutPower(...nodes: readonly LabNode[]): Promise<Blow> {
+async function cutPower(...nodes: readonly LabNode[]): Promise<InjectedFault> {
   await Promise.all(nodes.map((node) => node.powerCut()));
   return { what: namesOf(nodes) };
 }
@@ -212,7 +212,7 @@ async function pullCables(
   seconds: number,
   nodes: readonly LabNode[],
   cables: readonly ('lan' | 'cluster')[],
-): Promise<Blow> {
+): Promise<InjectedFault> {
   const each = (change: (node: LabNode, cable: 'lan' | 'cluster') => Promise<void>) =>
     Promise.all(nodes.flatMap((node) => cables.map((cable) => change(node, cable))));
   await each((node, cable) => node.cutNetwork(cable));
@@ -221,13 +221,13 @@ async function pullCables(
   });
 }
 
-async function hangStorage(site: Site, nodes: readonly LabNode[], random: Random): Promise<Blow> {
+async function hangStorage(site: Site, nodes: readonly LabNode[], random: Random): Promise<InjectedFault> {
   const seconds = random.between(5, 40);
   // Who has lost power by another fault has no storage that could hang: then it hangs on the other one.
-  const struck = await Promise.allSettled(
+  const attempts = await Promise.allSettled(
     nodes.map(async (node) => ({ node, storage: await DeadStorage.at(node, site.directory) })),
   );
-  const hung = struck.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  const hung = attempts.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   if (hung.length === 0) throw new Error('no node has power');
   return lasting(seconds, namesOf(hung.map(({ node }) => node)), async () => {
     // Who was fenced for it has no such storage any more.
@@ -246,14 +246,14 @@ const clusterPrograms = ['corosync', 'pacemakerd', 'pacemaker-based', 'pacemaker
   (program) => `/${program}( |$)`,
 );
 
-async function signal(node: LabNode, name: 'KILL' | 'STOP', pattern: string): Promise<Blow> {
+async function signal(node: LabNode, name: 'KILL' | 'STOP', pattern: string): Promise<InjectedFault> {
   const { code } = await node.exec(['pkill', `-${name}`, '--oldest', '--full', '--', pattern]);
   const program = pattern.replaceAll(/^\^|^\/|\( \|\$\)$/g, '');
   return { what: `${node.name}, ${program}${code === 0 ? '' : ' (did not run)'}` };
 }
 
 /** Asks the cluster for a move, as an administrator does; the constraint is cleared afterwards, also when the move failed. */
-async function beginMove({ site, active, standby }: Scene): Promise<Blow> {
+async function beginMove({ site, active, standby }: Scene): Promise<InjectedFault> {
   const ask = (...words: readonly string[]) => anywhere(site, ['crm_resource', '--resource', 'g-xcat', ...words]);
   await ask('--move', '--node', standby.name);
   return {
@@ -287,7 +287,7 @@ async function anywhere(site: Site, command: readonly string[]): Promise<void> {
   await waitUntil(works, 120_000, `a node's cluster does ${command.join(' ')}`);
 }
 
-function lasting(seconds: number, what: string, end: () => Promise<void>): Blow {
+function lasting(seconds: number, what: string, end: () => Promise<void>): InjectedFault {
   return {
     what: `${what}, ${seconds} s`,
     mend: async () => {

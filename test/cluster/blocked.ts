@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { waitUntil } from '../lab/processes';
-import type { Site, Stories } from './site';
+import type { Scenarios, Site } from './site';
 
 /** Shell text, in which $1 is the passive node and $2 the active one. Neither script moves or stops the management node. */
 interface Blocked {
@@ -43,7 +43,7 @@ const states: readonly Blocked[] = [
   },
 ];
 
-export const blockedStories: Stories = {
+export const blockedScenarios: Scenarios = {
   'status reports each obstacle to a failover, and a move is refused until it is repaired': nameBlocked,
 };
 

@@ -3,9 +3,9 @@ import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check, type Finding } from './findings';
-import { wholePicture } from './picture';
-import { quietSeeds, repairedSeeds, type Seed, sow } from './seeds';
-import type { Site, Stories } from './site';
+import { wholeSnapshot } from './picture';
+import { quietSeeds, repairedSeeds, runOnSeedNode, type Seed } from './seeds';
+import type { Scenarios, Site } from './site';
 
 // xcatha-setup check and status on a running pair: a healthy pair passes, and each defect is reported by its own check.
 
@@ -21,15 +21,15 @@ export async function isFresh(t: Test, node: LabNode): Promise<void> {
 }
 
 /** The scenarios for check and status, by test title. */
-export const checkStories: Stories = {
+export const checkScenarios: Scenarios = {
   'check and status pass on both nodes of a healthy pair, and change nothing': isGreen,
   'each defect is named by its own check': nameDefects,
   'in maintenance mode, check reports the defects that the cluster would repair': nameRepaired,
   'check and status report hung storage without blocking': nameHungStorage,
   'check and status report a failed non-critical service as degraded': nameDegraded,
-  'status reports the last move on both nodes': tellMove,
+  'status reports the last move on both nodes': reportsMove,
   'a parameter change does not count as a move in status': keepMove,
-  'check and status report a stopped cluster': missCluster,
+  'check and status report a stopped cluster': reportsStoppedCluster,
 };
 
 interface Pair {
@@ -51,7 +51,7 @@ async function isGreen(t: Test, site: Site): Promise<void> {
       '/etc/cron.d/xcat-dump',
       '0 3 * * * root . /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/xcat\n',
     );
-    const before = await wholePicture(node);
+    const before = await wholeSnapshot(node);
     const result = await node.exec(['xcatha-setup', 'check']);
     t.equal(result.code, 1, "check warns of the lab's limitations");
     t.same(named(await check(node)), [], node.name);
@@ -61,7 +61,7 @@ async function isGreen(t: Test, site: Site): Promise<void> {
       status.stdout,
       new RegExp(`^management node  xcatmn \\(10\\.88\\.0\\.100\\) runs on ${active.name} since `),
     );
-    t.equal(await wholePicture(node), before, `${node.name} is as it was`);
+    t.equal(await wholeSnapshot(node), before, `${node.name} is as it was`);
   }
 }
 
@@ -108,7 +108,7 @@ async function nameDegraded(t: Test, site: Site): Promise<void> {
   await active.run(['crm_resource', '--cleanup', '-r', 'xcat-network']);
 }
 
-async function tellMove(t: Test, site: Site): Promise<void> {
+async function reportsMove(t: Test, site: Site): Promise<void> {
   const { standby } = await pairOf(site);
   const active = await site.move(standby.name);
   for (const node of site.lab.nodes) {
@@ -137,7 +137,7 @@ async function keepMove(t: Test, site: Site): Promise<void> {
   t.ok(Date.parse(after.at) - Date.parse(before.at) < 5000, `${after.at}, as ${before.at}`);
 }
 
-async function missCluster(t: Test, site: Site): Promise<void> {
+async function reportsStoppedCluster(t: Test, site: Site): Promise<void> {
   const { active, standby } = await pairOf(site);
   await standby.run(['systemctl', 'stop', 'pacemaker', 'corosync'], { timeoutMs: 60_000 });
   const rows = await check(standby);
@@ -168,9 +168,9 @@ async function isNamed(
   standing: readonly string[],
 ): Promise<void> {
   const node = seed.on === 'active' ? active : standby;
-  await sow(site, active, seed, seed.make);
+  await runOnSeedNode(site, active, seed, seed.make);
   const rows = await check(node);
-  await sow(site, active, seed, seed.undo);
+  await runOnSeedNode(site, active, seed, seed.undo);
   const found = named(rows);
   const own = rows.find(({ id }) => id === seed.id);
   t.ok(found.includes(seed.id), `${seed.id}: ${own?.evidence}`);

@@ -4,7 +4,7 @@ import { siteChoices } from '../campaign/campaign';
 import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { haveFencingRefused, seeConflicts, sufferRandomFaults } from './random-faults';
+import { haveFencingRefused, seeConflicts, testRandomFaults } from './random-faults';
 import { Site } from './site';
 
 // The management node recovers unattended from transient faults, and a permanent one waits for the administrator.
@@ -56,16 +56,16 @@ test('in maintenance mode, with these failures on record, nothing changes the CI
   await node.run(['crm_resource', '--wait'], { timeoutMs: limitMs });
   const { named, dhcpd } = site.names;
   const starts = ['systemctl', 'show', '--property=InvocationID', 'corosync', 'pacemaker', 'xcatd', named, dhcpd];
-  const picture = async () => ({
+  const snapshot = async () => ({
     configuration: await node.run(['cibadmin', '--query', '--scope', 'configuration']),
     attributes: await node.run(['cibadmin', '--query', '--xpath', '//transient_attributes']),
     failures: await node.run(['cibadmin', '--query', '--xpath', '//lrm_rsc_op[contains(@id, "last_failure")]']),
     units: await Promise.all(site.lab.nodes.map((one) => one.run(starts))),
   });
-  const before = await picture();
+  const before = await snapshot();
   t.match(before.attributes, 'fail-count-xcat-vip');
   await runRetry();
-  t.same(await picture(), before);
+  t.same(await snapshot(), before);
   t.equal(await retryLog(), '');
   await maintenance('false');
 });
@@ -157,7 +157,7 @@ test('a damaged table is a permanent failure on both nodes, and DNS and DHCP kee
   await site.waitActive();
 });
 
-test('random faults break no invariant', (t) => sufferRandomFaults(t, site));
+test('random faults break no invariant', (t) => testRandomFaults(t, site));
 
 test('the lab is taken down', async () => {
   await site.lab.down();

@@ -8,7 +8,7 @@ const id = 'xcat-vip6';
 const parameters = ['cidr_netmask=64', 'nic=eth0'];
 
 /** An IPv6 address that is added to the group moves with it, and can be removed without affecting the other members. */
-export async function tellDualStack(t: Test, site: Site): Promise<void> {
+export async function testDualStack(t: Test, site: Site): Promise<void> {
   const first = await site.waitActive();
   const daemon = await mainPid(first);
   const words = [`ip=${ip6}`, `hostname=${site.lab.vipHostname}`, ...parameters];

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { waitUntil } from '../lab/processes';
-import { wholePicture } from './picture';
+import { wholeSnapshot } from './picture';
 import type { Site } from './site';
 
 // Set-ups with a database server that fail or are interrupted. Each must leave the node unchanged.
@@ -22,7 +22,7 @@ const accounts = {
 } as const;
 
 /** The set-up refuses a server that already has xCAT's account. */
-export async function meetAccount(t: Test, site: Site): Promise<void> {
+export async function refusesExistingAccount(t: Test, site: Site): Promise<void> {
   const { server, name } = site.engine;
   if (!server || name === 'sqlite') throw new Error('a site with a database server has this story');
   const { client, make, look, drop } = accounts[name];
@@ -30,17 +30,17 @@ export async function meetAccount(t: Test, site: Site): Promise<void> {
   const asked = async () => (await node.run([...client, look])).trim();
   await node.run(['systemctl', 'start', server.unit]);
   await node.run([...client, make]);
-  const [theirs, before] = [await asked(), await wholePicture(node)];
+  const [theirs, before] = [await asked(), await wholeSnapshot(node)];
   await t.rejects(site.setUp('mn1'), /already has xCAT's database or account/);
   t.equal(await asked(), theirs, 'the account still exists, and no database was created');
-  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is unchanged');
+  t.strictSame(difference(before, await wholeSnapshot(node)), [], 'the node is unchanged');
   await node.run([...client, drop]);
 }
 
 /** The set-up can be interrupted while MariaDB hangs during the migration. */
-export async function meetHungServer(t: Test, site: Site): Promise<void> {
+export async function interruptsOnHungServer(t: Test, site: Site): Promise<void> {
   const node = site.lab.node('mn1');
-  const before = await wholePicture(node);
+  const before = await wholeSnapshot(node);
   const server = (signal: string) => node.exec(['systemctl', 'kill', '-s', signal, 'mariadb']);
   // A one-time wrapper for chtab, which creates the tables. It suspends the server.
   const hanging = 'rm "$0"; systemctl kill -s STOP mariadb; touch /run/hangs; exec /opt/xcat/sbin/chtab "$@"';
@@ -60,20 +60,20 @@ export async function meetHungServer(t: Test, site: Site): Promise<void> {
   );
   await server('CONT');
   await node.run(['xcatha-setup', 'rollback'], { timeoutMs: 120_000 });
-  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is unchanged');
+  t.strictSame(difference(before, await wholeSnapshot(node)), [], 'the node is unchanged');
 }
 
 /** The copy fails after the services have been stopped. xCAT already uses a database server that is enabled at boot. */
-export async function meetFailedCopy(t: Test, site: Site): Promise<void> {
+export async function rollsBackFailedCopy(t: Test, site: Site): Promise<void> {
   const node = site.lab.node('mn1');
   const unit = site.engine.server?.unit ?? '';
   await node.run(['systemctl', 'enable', unit]);
-  const before = await wholePicture(node);
+  const before = await wholeSnapshot(node);
   const rsync = '/usr/local/sbin/rsync';
   const failing = `#!/bin/sh\nsystemctl -q is-active xcatd && exec /usr/bin/rsync "$@"\nrm ${rsync}; echo no way >&2; exit 12\n`;
   await node.writeFile(rsync, failing, 0o755);
   await t.rejects(node.run(site.setupCommand, { timeoutMs: 300_000 }), /no way[\s\S]*the run has been rolled back/);
-  t.strictSame(difference(before, await wholePicture(node)), [], 'the node is unchanged, including its enabled units');
+  t.strictSame(difference(before, await wholeSnapshot(node)), [], 'the node is unchanged, including its enabled units');
   t.equal((await node.run(['systemctl', 'is-enabled', unit])).trim(), 'enabled');
 }
 

@@ -1,8 +1,8 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { blockedStories } from './blocked';
-import { checkStories, isFresh } from './check';
+import { blockedScenarios } from './blocked';
+import { checkScenarios, isFresh } from './check';
 import { generousMs } from './client';
 import { stalledDownload } from './download';
 import { serviceUnits } from './names';
@@ -28,7 +28,8 @@ test('a management node on two hosts', async (t) => {
   active = await site.waitActive();
 });
 
-for (const [title, tell] of Object.entries({ ...checkStories, ...blockedStories })) test(title, (t) => tell(t, site));
+for (const [title, scenario] of Object.entries({ ...checkScenarios, ...blockedScenarios }))
+  test(title, (t) => scenario(t, site));
 
 test('--deactivate moves the group to the other node, and --activate moves it back', async (t) => {
   active = await site.waitActive();

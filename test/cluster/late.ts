@@ -22,7 +22,7 @@ export async function askForAddress(site: Site, mac: string, name = ''): Promise
 }
 
 /** Adds a dynamic range to DHCP, unless there is one. */
-export async function allowStrangers(site: Site, active: LabNode): Promise<void> {
+export async function addDynamicRange(site: Site, active: LabNode): Promise<void> {
   if ((await site.xcat(active, 'tabdump', 'networks')).includes('10.88.0.200-')) return;
   await site.xcat(active, 'chtab', 'net=10.88.0.0', 'networks.dynamicrange=10.88.0.200-10.88.0.220');
   await site.xcat(active, 'makedhcp', '-n');

@@ -1,14 +1,14 @@
 import { setTimeout as setFileTimeout } from 'tap';
-import { blockedStories } from './blocked';
-import { tellLife } from './life';
+import { blockedScenarios } from './blocked';
+import { lifecycleTests } from './life';
 
 // Pacemaker 3 and crmsh 5. Their differences affect the set-up, moves and the rejoining of a failed node.
 setFileTimeout(1_500_000);
 
-tellLife({
+lifecycleTests({
   profile: 'debian13',
   engine: 'sqlite',
   attach: 'bind',
   without: ['certificates', 'set-up again', 'kill', 'poweroff'],
-  afterwards: blockedStories,
+  afterwards: blockedScenarios,
 });

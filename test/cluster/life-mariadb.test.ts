@@ -1,18 +1,18 @@
 import { setTimeout as setFileTimeout } from 'tap';
-import { meetAccount, meetFailedCopy, meetHungServer } from './early';
-import { tellLife } from './life';
+import { interruptsOnHungServer, refusesExistingAccount, rollsBackFailedCopy } from './early';
+import { lifecycleTests } from './life';
 import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
 
 setFileTimeout(1_700_000);
 
-tellLife({
+lifecycleTests({
   engine: 'mariadb',
   attach: 'bind',
   movedBy: 'setup',
   without: ['certificates', 'set-up again', 'poweroff'],
   before: {
-    "the set-up refuses a server that already has xCAT's account": meetAccount,
-    'the set-up can be interrupted while the server hangs during the migration': meetHungServer,
+    "the set-up refuses a server that already has xCAT's account": refusesExistingAccount,
+    'the set-up can be interrupted while the server hangs during the migration': interruptsOnHungServer,
     'a killed set-up of the first node can be resumed, removed and repeated': async (t, site) => {
       const node = site.lab.node('mn1');
       await site.xcat(node, 'chtab', 'node=cn1', 'nodelist.comments=Küche 机房');
@@ -23,7 +23,7 @@ tellLife({
       const accounts = ['mariadb', '-BNe', "SELECT host FROM mysql.user WHERE user = 'xcatadmin'"];
       t.equal(await node.run(accounts), 'localhost\n', 'only the local account is left');
       await clearSharedData(site, node);
-      await t.test('a failed copy is rolled back', (t) => meetFailedCopy(t, site));
+      await t.test('a failed copy is rolled back', (t) => rollsBackFailedCopy(t, site));
       await setUpAgain(t, site, node);
     },
   },

@@ -1,10 +1,10 @@
 import { setTimeout as setFileTimeout } from 'tap';
-import { meetAccount, meetFailedCopy } from './early';
-import { tellLife } from './life';
+import { refusesExistingAccount, rollsBackFailedCopy } from './early';
+import { lifecycleTests } from './life';
 
 setFileTimeout(1_500_000);
 
-tellLife({
+lifecycleTests({
   engine: 'postgresql',
   attach: 'symlink',
   movedBy: 'setup',
@@ -12,10 +12,10 @@ tellLife({
   words: ['--prefer', 'mn1'],
   without: ['certificates'],
   before: {
-    "the set-up refuses a server that already has xCAT's account": meetAccount,
+    "the set-up refuses a server that already has xCAT's account": refusesExistingAccount,
     'after a migration with pgsqlsetup, a failed copy is rolled back': async (t, site) => {
       await site.moveToServer(site.lab.node('mn1'));
-      await meetFailedCopy(t, site);
+      await rollsBackFailedCopy(t, site);
     },
   },
 });

@@ -1,14 +1,14 @@
 import { setTimeout as setFileTimeout } from 'tap';
-import { tellLife } from './life';
+import { lifecycleTests } from './life';
 import { labZone } from './lived-in';
 import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
 
 // Red Hat's units and paths, with pcs and without crmsh. Its default pg_hba.conf allows no password login, even from localhost.
 setFileTimeout(1_700_000);
 
-let tablesOfOld = '';
+let originalTables = '';
 
-tellLife({
+lifecycleTests({
   profile: 'rhel9',
   engine: 'postgresql',
   attach: 'symlink',
@@ -26,7 +26,7 @@ tellLife({
     },
     'the first set-up is killed in the middle and run again': async (_t, site) => {
       const node = site.lab.node('mn1');
-      tablesOfOld = await tablesOf(site, node);
+      originalTables = await tablesOf(site, node);
       await setUpWithAKill(site, node);
     },
   },
@@ -47,7 +47,7 @@ tellLife({
       await mn1.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
       t.not((await mn1.exec(['test', '-e', '/etc/xcat/cfgloc'])).code, 0, 'the first node uses its original tables');
       t.match(await site.xcat(mn1, 'lsxcatd', '-d'), /dbengine=SQLite/);
-      t.equal(await tablesOf(site, mn1), tablesOfOld);
+      t.equal(await tablesOf(site, mn1), originalTables);
       await mn1.run(['systemctl', 'start', 'postgresql']);
       const left = 'SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles';
       const names = await mn1.run(['runuser', '-u', 'postgres', '--', 'psql', '-Atc', left]);

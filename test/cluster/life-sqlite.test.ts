@@ -1,6 +1,6 @@
 import { setTimeout as setFileTimeout } from 'tap';
-import { tellLife } from './life';
+import { lifecycleTests } from './life';
 
 setFileTimeout(1_500_000);
 
-tellLife({ engine: 'sqlite', attach: 'symlink' });
+lifecycleTests({ engine: 'sqlite', attach: 'symlink' });

@@ -2,39 +2,39 @@ import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { problemsOf } from './findings';
-import { allowStrangers, learnLate } from './late';
+import { addDynamicRange, learnLate } from './late';
 import { Observer } from './observer';
-import { wholePicture } from './picture';
-import { tellDegradation, tellReload, tellUpgrade } from './reload';
+import { wholeSnapshot } from './picture';
+import { testDegradation, testReload, testUpgrade } from './reload';
 import { addKeptName, Roles } from './roles';
 import { secretSightings } from './secrets';
 import { letServiceNodeIn, serviceNodeReads } from './service-node';
-import { members, Site, type SiteChoices, type Stories } from './site';
+import { members, type Scenarios, Site, type SiteChoices } from './site';
 import { Writer } from './writer';
 
 /** The tests that a lifecycle can omit. */
-type Chapter = 'set-up again' | 'certificates' | 'kill' | 'poweroff';
+type OptionalTest = 'set-up again' | 'certificates' | 'kill' | 'poweroff';
 
 /** The site's configuration, and the tests to omit or add. */
-export interface LifeOptions extends SiteChoices {
-  readonly without?: readonly Chapter[];
+export interface LifecycleOptions extends SiteChoices {
+  readonly without?: readonly OptionalTest[];
   /** Additional tests before the set-up and at the end. */
-  readonly before?: Stories;
-  readonly afterwards?: Stories;
+  readonly before?: Scenarios;
+  readonly afterwards?: Scenarios;
 }
 
 /** Defines the lifecycle tests of a pair, starting from two fresh hosts. Each test continues from the previous one's state. */
-export function tellLife({ without = [], before = {}, afterwards = {}, ...choices }: LifeOptions): void {
+export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...choices }: LifecycleOptions): void {
   let site: Site;
   let observer: Observer;
   let roles: Roles;
   let active: LabNode;
   const { profile = 'debian12', engine = 'sqlite' } = choices;
-  const chapter = (name: Chapter, title: string, tell: (t: Test) => Promise<void>) => {
-    if (!without.includes(name)) test(title, tell);
+  const optionalTest = (name: OptionalTest, title: string, scenario: (t: Test) => Promise<void>) => {
+    if (!without.includes(name)) test(title, scenario);
   };
-  const tellAll = (stories: Stories) => {
-    for (const [title, tell] of Object.entries(stories)) test(title, (t) => tell(t, site));
+  const addScenarios = (scenarios: Scenarios) => {
+    for (const [title, scenario] of Object.entries(scenarios)) test(title, (t) => scenario(t, site));
   };
 
   test('two fresh hosts', async (t) => {
@@ -43,7 +43,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     await addKeptName(site);
   });
 
-  tellAll(before);
+  addScenarios(before);
 
   test('two set-ups make a running management node', async (t) => {
     roles = new Roles(site);
@@ -58,12 +58,12 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     for (const node of site.lab.nodes) t.same(await problemsOf(node), [], `nothing is wrong with ${node.name}`);
   });
 
-  chapter('set-up again', 'set-up run again changes nothing, on either node', async (t) => {
+  optionalTest('set-up again', 'set-up run again changes nothing, on either node', async (t) => {
     for (const node of site.lab.nodes) {
-      const before = await wholePicture(node);
+      const before = await wholeSnapshot(node);
       const again = JSON.parse(await node.run([...site.setupCommand, '--json']));
       t.match(again, { node: node.name, changed: false, error: null, waitingFor: [] });
-      t.equal(await wholePicture(node), before, node.name);
+      t.equal(await wholeSnapshot(node), before, node.name);
       const other = engine === 'sqlite' ? 'mariadb' : 'sqlite';
       const mistaken = await node.exec([
         ...site.setupCommand.filter((word) => word !== '-t' && word !== engine),
@@ -72,11 +72,11 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
       ]);
       t.equal(mistaken.code, 2, 'a different database engine is refused');
       t.match(mistaken.stderr, new RegExp(`holds a ${engine} data set, not ${other}: give --database ${engine}`));
-      t.equal(await wholePicture(node), before, `${node.name} is unchanged after the refusal`);
+      t.equal(await wholeSnapshot(node), before, `${node.name} is unchanged after the refusal`);
     }
   });
 
-  chapter('certificates', 'certificates from xcatconfig -c survive a move', async (t) => {
+  optionalTest('certificates', 'certificates from xcatconfig -c survive a move', async (t) => {
     const before = await certificatesOf(active);
     await site.xcat(active, 'xcatconfig', '-c');
     // xcatconfig replaces a symbolic link with a directory, which the next restart moves into the shared data.
@@ -115,14 +115,14 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
   });
 
   if (profile === 'debian12' && engine === 'sqlite') {
-    test('a parameter that needs no restart is changed without one', (t) => tellReload(t, site, active));
+    test('a parameter that needs no restart is changed without one', (t) => testReload(t, site, active));
     test('the set-up adds xcat-network to a running group without a restart', async (t) => {
-      active = await tellUpgrade(t, site);
+      active = await testUpgrade(t, site);
     });
-    test('status reports a degraded service only until it recovers', (t) => tellDegradation(t, site, active));
+    test('status reports a degraded service only until it recovers', (t) => testDegradation(t, site, active));
   }
 
-  chapter('kill', 'a killed daemon is restarted on the same node', async (t) => {
+  optionalTest('kill', 'a killed daemon is restarted on the same node', async (t) => {
     const { server } = site.engine;
     if (server) {
       await comesBack(t, server.unit);
@@ -138,7 +138,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     const writer = await Writer.start(site);
     await waitUntil(() => writer.acknowledged.length >= 5, 60_000, 'the client has written');
     const dead = active;
-    await allowStrangers(site, dead);
+    await addDynamicRange(site, dead);
     const late = await learnLate(site, dead);
     const isSaved = async () =>
       (await dead.exec(['grep', '-q', 'cn7', `${site.directory}/.xcatha/luggage/hosts.json`])).code === 0;
@@ -175,7 +175,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     await site.waitServed();
   });
 
-  chapter('poweroff', 'an orderly poweroff of the active node is a clean failover, without fencing', async (t) => {
+  optionalTest('poweroff', 'an orderly poweroff of the active node is a clean failover, without fencing', async (t) => {
     const leaving = active;
     const before = site.lab.fencings().length;
     await leaving.poweroff();
@@ -205,7 +205,7 @@ export function tellLife({ without = [], before = {}, afterwards = {}, ...choice
     t.same(observer.conflicts(), []);
   });
 
-  tellAll(afterwards);
+  addScenarios(afterwards);
 
   test('the lab is taken down', async () => {
     await site.lab.down();

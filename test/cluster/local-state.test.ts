@@ -2,7 +2,7 @@ import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';
-import { treePicture } from './picture';
+import { treeSnapshot } from './picture';
 import { Site } from './site';
 
 // What xCAT keeps outside the shared directory: ssh host keys, the time service's configuration, and files that are only compared.
@@ -48,7 +48,7 @@ async function findings(node: LabNode, ids: readonly string[]): Promise<string[]
 }
 
 function ownFiles(): Promise<string[]> {
-  return Promise.all(site.lab.nodes.map((node) => treePicture(node, ['/etc/ssh'])));
+  return Promise.all(site.lab.nodes.map((node) => treeSnapshot(node, ['/etc/ssh'])));
 }
 
 async function isActive(node: LabNode): Promise<string> {

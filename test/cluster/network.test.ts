@@ -6,7 +6,7 @@ import { waitUntil } from '../lab/processes';
 import { getLease, namesOnly, renewLease } from './dhcp-client';
 import { stalledDownload } from './download';
 import { check } from './findings';
-import { allowStrangers, askForAddress, learnLate } from './late';
+import { addDynamicRange, askForAddress, learnLate } from './late';
 import { Observer } from './observer';
 import { Site } from './site';
 
@@ -106,7 +106,7 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   const next = site.other(dead);
   // xCAT takes that for the host's own address, and has Kea send the names of leases there.
   await site.xcat(dead, 'chtab', 'net=10.88.0.0', 'networks.nameservers=<xcatmaster>');
-  await allowStrangers(site, dead);
+  await addDynamicRange(site, dead);
   const late = await learnLate(site, dead);
   const cn7 = '52:54:00:00:00:17';
   const leased = await getLease(site, cn7);

@@ -5,32 +5,32 @@ import { namesOf, serviceUnits } from './names';
 const ownFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/hostname'];
 
 /** The host name, and the checksums, owners and modes of the name resolution files. */
-export async function namesPicture(node: LabNode): Promise<string> {
+export async function namesSnapshot(node: LabNode): Promise<string> {
   return node.run(['sh', '-ec', 'sha256sum "$@"; stat -c "%n %U:%G %a" "$@"; hostname', 'sh', ...ownFiles]);
 }
 
 /** The inode, mode, owner and checksum of each file in /root/.ssh. */
-export async function keysPicture(node: LabNode): Promise<string> {
+export async function keysSnapshot(node: LabNode): Promise<string> {
   const files = ['find', '/root/.ssh', '-type', 'f', '-printf', '%p %m %U %i\n', '-exec', 'sha256sum', '{}', ';'];
   return (await node.run(files)).split('\n').sort().join('\n');
 }
 
 /** A node's local content at the shared paths. */
-export async function directoriesPicture(node: LabNode, paths: readonly string[]): Promise<string> {
-  const lines = (await treePicture(node, paths)).split('\n');
+export async function directoriesSnapshot(node: LabNode, paths: readonly string[]): Promise<string> {
+  const lines = (await treeSnapshot(node, paths)).split('\n');
   // The local xcatd writes to this table on its own until the set-up stops it.
   return lines.filter((line) => !line.includes('/notification.sqlite')).join('\n');
 }
 
 /** The type, owner, mode, link target and checksum of everything below the directories. Does not follow symbolic links. */
-export async function treePicture(node: LabNode, directories: readonly string[]): Promise<string> {
+export async function treeSnapshot(node: LabNode, directories: readonly string[]): Promise<string> {
   const listed = await node.run(['find', ...directories, '-xdev', '-printf', '%p %y %U:%G %m %l\n']);
   const sums = await node.run(['find', ...directories, '-xdev', '-type', 'f', '-exec', 'sha256sum', '{}', '+']);
   return [...listed.split('\n').sort(), ...sums.split('\n').sort()].join('\n');
 }
 
 /** Everything that a set-up could change: /etc, xCAT's directories, xcatha's state, addresses, host name, unit states and the CIB. */
-export async function wholePicture(node: LabNode): Promise<string> {
+export async function wholeSnapshot(node: LabNode): Promise<string> {
   const commands = [
     ['ip', '-o', '-4', 'address'],
     ['hostname'],
@@ -39,18 +39,18 @@ export async function wholePicture(node: LabNode): Promise<string> {
   ];
   const outputs = await Promise.all(commands.map(async (command) => (await node.exec(command)).stdout));
   const state = (await node.exec(['find', '/var/lib/xcatha', '-printf', '%p %y %m %s\n'])).stdout;
-  return [await treePicture(node, ['/etc', '/install', '/root', '/tftpboot']), state, ...outputs].join('\n');
+  return [await treeSnapshot(node, ['/etc', '/install', '/root', '/tftpboot']), state, ...outputs].join('\n');
 }
 
 /**
  * What a removal must restore: /etc, xCAT's directories, tables and unit states. Tables are compared by rows, because SQLite's files never
  * return to the same bytes.
  */
-export async function ownPicture(node: LabNode): Promise<string> {
+export async function ownSnapshot(node: LabNode): Promise<string> {
   const tables = await node.run(['sh', '-c', 'XCATBYPASS=1 tabdump site; XCATBYPASS=1 tabdump networks'], {
     env: { PATH: '/opt/xcat/sbin:/opt/xcat/bin:/usr/bin:/bin', XCATROOT: '/opt/xcat', HOME: '/root' },
   });
-  const tree = (await treePicture(node, ['/etc', '/install', '/root', '/tftpboot'])).split('\n');
+  const tree = (await treeSnapshot(node, ['/etc', '/install', '/root', '/tftpboot'])).split('\n');
   // Ignore crmsh's own files too.
   const files = tree.filter((line) => !/\.sqlite|\/root\/\.(cache|config)\b/.test(line));
   const units = [...serviceUnits(namesOf.debian12), 'xcatha-retry.timer', 'xcatha-compare.timer'];

@@ -4,7 +4,7 @@ import type { LabNode } from '../lab';
 import { generousMs } from './client';
 import { check } from './findings';
 import { quickStart } from './guide';
-import { follow, tellQuickStart } from './quick-start';
+import { follow, quickStartTests } from './quick-start';
 import { limit, type } from './restore';
 
 setFileTimeout(1_700_000);
@@ -14,7 +14,7 @@ const password = 'of-hacluster\n';
 /** What xCAT's rpm adds to the web server. */
 const alias = (path: string) => `Alias ${path} ${path}\n<Directory ${path}>\n  Require all granted\n</Directory>\n`;
 
-tellQuickStart({
+quickStartTests({
   profile: 'el9',
   secondNetwork: false,
   packageKind: 'rpm',

@@ -2,7 +2,7 @@ import { setTimeout as setFileTimeout } from 'tap';
 import type { LabNode } from '../lab';
 import { clusterOf } from '../lab/cluster';
 import { quickStart } from './guide';
-import { follow, tellQuickStart } from './quick-start';
+import { follow, quickStartTests } from './quick-start';
 import { type } from './restore';
 
 setFileTimeout(1_700_000);
@@ -10,7 +10,7 @@ setFileTimeout(1_700_000);
 const key = '/etc/corosync/authkey';
 const waitOnline = '/usr/lib/systemd/systemd-networkd-wait-online';
 
-tellQuickStart({
+quickStartTests({
   profile: 'ubuntu24',
   secondNetwork: true,
   packageKind: 'deb',

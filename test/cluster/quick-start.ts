@@ -55,7 +55,7 @@ export async function prepareFencing(t: Test, { lab }: Site): Promise<Bmcs> {
   return bmcs;
 }
 
-export function tellQuickStart(distribution: Distribution): void {
+export function quickStartTests(distribution: Distribution): void {
   const { profile, secondNetwork } = distribution;
   const [onFirst = [], onSecond] = quickStart('Set up the pair');
   let site: Site;

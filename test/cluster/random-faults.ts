@@ -37,7 +37,7 @@ export async function haveFencingRefused(t: Test, site: Site): Promise<void> {
   t.same(site.lab.fencings(), []);
 }
 
-export async function sufferRandomFaults(t: Test, site: Site): Promise<void> {
+export async function testRandomFaults(t: Test, site: Site): Promise<void> {
   const seed = '2331';
   t.comment(`reproduce with make campaign SEED=${seed}`);
   const campaign = await Campaign.begin(site);

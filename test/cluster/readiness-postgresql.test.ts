@@ -1,3 +1,3 @@
-import { tellReadiness } from './readiness';
+import { readinessTests } from './readiness';
 
-tellReadiness('postgresql');
+readinessTests('postgresql');

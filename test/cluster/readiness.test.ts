@@ -1,3 +1,3 @@
-import { tellReadiness } from './readiness';
+import { readinessTests } from './readiness';
 
-tellReadiness('sqlite');
+readinessTests('sqlite');

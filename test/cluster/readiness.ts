@@ -100,7 +100,7 @@ async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode
   t.same([code, state, reasons], [0, 'ready', []], 'after the repair');
 }
 
-export function tellReadiness(engine: EngineName): void {
+export function readinessTests(engine: EngineName): void {
   setFileTimeout(1_200_000);
   let site: Site;
   let active: LabNode;

@@ -1,7 +1,7 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { wholePicture } from './picture';
+import { wholeSnapshot } from './picture';
 import { clearSharedData } from './removal';
 import { Site } from './site';
 
@@ -53,7 +53,7 @@ test('the set-up fails if xCAT is missing or cannot be installed', async (t) => 
 });
 
 /** Invalid arguments, most of which can only be detected by inspecting the node or the cluster. */
-const wrongWords: readonly (readonly [words: readonly string[], why: RegExp])[] = [
+const invalidArguments: readonly (readonly [words: readonly string[], why: RegExp])[] = [
   [['-i', 'eth7'], /eth7/],
   [['-v', '10.88.0.300'], /10\.88\.0\.300/],
   [['-v', '192.0.2.7'], /192\.0\.2\.7/],
@@ -94,11 +94,11 @@ test('invalid arguments are refused with one line and exit code 2, and nothing c
   await node.writeFile('/root/open.conf', 'nic = eth0\n', 0o666);
   await node.writeFile('/root/odd.conf', 'colour = red\n', 0o600);
   // One snapshot for all cases, because it takes longer than a refusal.
-  const before = await wholePicture(node);
-  for (const [words, why] of wrongWords) {
+  const before = await wholeSnapshot(node);
+  for (const [words, why] of invalidArguments) {
     await t.test(words.join(' ').slice(0, 60), (t) => saysWhy(t, withWords(words), why, 2));
   }
-  t.equal(await wholePicture(node), before, 'the node is as it was');
+  t.equal(await wholeSnapshot(node), before, 'the node is as it was');
 });
 
 test('all missing required options are reported together', async (t) => {
@@ -112,7 +112,7 @@ test('all missing required options are reported together', async (t) => {
 });
 
 test('on a terminal, the plan is shown first and nothing changes without confirmation', async (t) => {
-  const before = await wholePicture(node);
+  const before = await wholeSnapshot(node);
   for (const answer of ['n', '']) {
     // script(1) gives it a terminal.
     const command = ['script', '--quiet', '--return', '--command', site.setupCommand.join(' '), '/dev/null'];
@@ -123,7 +123,7 @@ test('on a terminal, the plan is shown first and nothing changes without confirm
     );
     t.equal(code, 2);
   }
-  t.equal(await wholePicture(node), before);
+  t.equal(await wholeSnapshot(node), before);
 });
 
 test('rollback previews and undoes a set-up that was killed after adding the address', async (t) => {
@@ -132,13 +132,13 @@ test('rollback previews and undoes a set-up that was killed after adding the add
   const agentEnds = `while pgrep -f '[x]cat-vip start'; do sleep 0.05; done`;
   const script = `"$@" & while ! ${hasAddress}; do sleep 0.02; done; kill -9 $!; ${agentEnds}`;
   await node.exec(['sh', '-c', script, 'sh', ...site.setupCommand], { timeoutMs: 60_000 });
-  const killed = await wholePicture(node);
+  const killed = await wholeSnapshot(node);
   const rollback = ['xcatha-setup', 'rollback'];
   t.match(await node.run([...rollback, '--dry-run']), /^a run of .* to be rolled back: .*the virtual address.*\n$/);
   // script(1) gives it a terminal.
   const asked = ['script', '--quiet', '--return', '--command', rollback.join(' '), '/dev/null'];
   t.match(await node.exec(asked, { input: 'n\n' }), { code: 2, stdout: /Roll it back\? \[y\/N\][\s\S]*not confirmed/ });
-  t.equal(await wholePicture(node), killed);
+  t.equal(await wholeSnapshot(node), killed);
   t.match(JSON.parse(await node.run([...rollback, '--dry-run', '--json'])), { changes: true, takesBack: [/./] });
   t.match(JSON.parse(await node.run([...rollback, '--json'])), { changed: true, error: null, takenBack: [/./] });
   t.strictSame(site.holders(), [], 'the address is gone');
@@ -165,7 +165,7 @@ test('after a power cut, xCAT starts at boot and the set-up refuses to resume wi
 });
 
 test('--dry-run --json prints the plan and changes nothing', async (t) => {
-  const before = await wholePicture(node);
+  const before = await wholeSnapshot(node);
   const plan = JSON.parse(await node.run([...site.setupCommand, '--dry-run', '--json'])) as {
     readonly steps: readonly { readonly id: string; readonly state: string; readonly plan: readonly string[] }[];
   };
@@ -174,7 +174,7 @@ test('--dry-run --json prints the plan and changes nothing', async (t) => {
     plan.steps.find(({ id }) => id === 'data'),
     { state: 'todo', plan: [String] },
   );
-  t.equal(await wholePicture(node), before);
+  t.equal(await wholeSnapshot(node), before);
 });
 
 test('a set-up on the host without data warns, and the host with the data refuses to join', async (t) => {
@@ -310,9 +310,9 @@ function withWords(words: readonly string[]): string[] {
 
 /** Asserts that the command is refused with this message and leaves the node unchanged. */
 async function isRefused(t: Test, command: readonly string[], why: RegExp, code?: number): Promise<void> {
-  const before = await wholePicture(node);
+  const before = await wholeSnapshot(node);
   await saysWhy(t, command, why, code);
-  t.equal(await wholePicture(node), before, 'the node is as it was');
+  t.equal(await wholeSnapshot(node), before, 'the node is as it was');
 }
 
 /** The command ends with this code (any but 0 when none is given) and says why in one line. */

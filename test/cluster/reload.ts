@@ -14,7 +14,7 @@ const reloadable: readonly (readonly [resource: string, parameter: string, value
 ];
 
 /** A changed parameter that is reloadable runs reload-agent and nothing else; one that is not restarts its resource. */
-export async function tellReload(t: Test, site: Site, active: LabNode): Promise<void> {
+export async function testReload(t: Test, site: Site, active: LabNode): Promise<void> {
   const pid = await mainPid(active);
   const from = await logLength(active);
   for (const [resource, parameter, value, tool] of reloadable) {
@@ -45,7 +45,7 @@ export async function tellReload(t: Test, site: Site, active: LabNode): Promise<
 }
 
 /** The set-up adds xcat-network to an earlier release's group without stopping anything. Returns the active node. */
-export async function tellUpgrade(t: Test, site: Site): Promise<LabNode> {
+export async function testUpgrade(t: Test, site: Site): Promise<LabNode> {
   const active = await registerFormerly(site);
   const found = (await check(active)).find(({ id }) => id === 'group-network');
   t.equal(found?.state, 'warning', 'check warns of the missing resource');
@@ -82,7 +82,7 @@ async function registerFormerly(site: Site): Promise<LabNode> {
 }
 
 /** `xcatha-setup status` shows "degraded" only while it lasts. Pacemaker's history keeps the entry, and no agent edits that. */
-export async function tellDegradation(t: Test, site: Site, active: LabNode): Promise<void> {
+export async function testDegradation(t: Test, site: Site, active: LabNode): Promise<void> {
   const status = async () => (await active.run(['crm_mon', '-1'])).split('Failed Resource Actions:')[1] ?? '';
   const { http } = site.names;
   await active.run(['systemctl', 'stop', http]);

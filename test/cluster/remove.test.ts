@@ -1,6 +1,6 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { LabNode } from '../lab';
-import { ownPicture, wholePicture } from './picture';
+import { ownSnapshot, wholeSnapshot } from './picture';
 import { Site } from './site';
 
 setFileTimeout(900_000);
@@ -11,7 +11,9 @@ const remove = ['xcatha-setup', 'remove'];
 
 test('a site is set up, and the first node has crashed as the management node and come back', async (t) => {
   site = await Site.fresh('remove', (line) => t.comment(line), { attach: 'symlink' });
-  before = new Map(await Promise.all(site.lab.nodes.map(async (node) => [node.name, await ownPicture(node)] as const)));
+  before = new Map(
+    await Promise.all(site.lab.nodes.map(async (node) => [node.name, await ownSnapshot(node)] as const)),
+  );
   // Enabled after the snapshot: the removal must not enable this server again, since mn2 will keep xCAT.
   await site.lab.node('mn1').run(['systemctl', '--quiet', 'enable', site.names.dhcpd]);
   for (const node of ['mn1', 'mn2']) await site.setUp(node);
@@ -28,7 +30,7 @@ test('a site is set up, and the first node has crashed as the management node an
 
 test('a removal is refused on the passive node, and a dry run changes nothing', async (t) => {
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
-  const now = await wholePicture(mn1);
+  const now = await wholeSnapshot(mn1);
   const refused = await mn1.exec(remove);
   t.equal(refused.code, 2);
   t.match(refused.stderr, /^xcatha-setup: the management node runs on mn2: begin there/);
@@ -56,7 +58,7 @@ test('a removal is refused on the passive node, and a dry run changes nothing', 
     ['own-files', 'remove-ssh'],
     'all other steps have a plan, and xCAT keeps its generated files',
   );
-  t.equal(await wholePicture(mn1), now);
+  t.equal(await wholeSnapshot(mn1), now);
   await site.waitServed();
 });
 
@@ -64,13 +66,13 @@ test("a removal is refused while the group contains a site's own resource", asyn
   const mn2 = site.lab.node('mn2');
   await mn2.run(['crm', 'configure', 'primitive', 'my-dummy', 'ocf:pacemaker:Dummy']);
   await mn2.run(['crm', 'configure', 'modgroup', 'g-xcat', 'add', 'my-dummy']);
-  const now = await wholePicture(mn2);
+  const now = await wholeSnapshot(mn2);
   for (const args of [[], ['--dry-run']]) {
     const refused = await mn2.exec([...remove, ...args]);
     t.equal(refused.code, 2);
     t.match(refused.stderr, /^xcatha-setup: my-dummy is in the group g-xcat .* modgroup g-xcat remove my-dummy.*\n$/);
   }
-  t.equal(await wholePicture(mn2), now);
+  t.equal(await wholeSnapshot(mn2), now);
   await mn2.run(['crm', 'configure', 'modgroup', 'g-xcat', 'remove', 'my-dummy']);
   await mn2.run(['crm', 'resource', 'stop', 'my-dummy']);
   await mn2.run(['crm_resource', '--wait', '--timeout=60s'], { timeoutMs: 70_000 });
@@ -144,7 +146,7 @@ test('a node of a former data set cannot join the new one, and a removal restore
   const refused = await mn1.exec(site.setupCommand);
   t.equal(refused.code, 2);
   t.match(refused.stderr, /this node was set up for data set .* holds data set .* xcatha-setup remove first\n$/);
-  const now = await wholePicture(mn2);
+  const now = await wholeSnapshot(mn2);
   const told = JSON.parse(await mn1.run([...remove, '--json'], { timeoutMs: 120_000 }));
   t.match(told, { node: 'mn1', changed: true, error: null, takenBack: [], notTakenBack: [] });
   t.strictSame(
@@ -163,8 +165,8 @@ test('a node of a former data set cannot join the new one, and a removal restore
     ],
   );
   t.match(told.remarks.join(), `left stopped and disabled, because another host keeps xCAT: ${site.names.dhcpd}`);
-  t.equal(await ownPicture(mn1), before.get('mn1'));
-  t.equal(await wholePicture(mn2), now, 'the new set and its node are left alone');
+  t.equal(await ownSnapshot(mn1), before.get('mn1'));
+  t.equal(await wholeSnapshot(mn2), now, 'the new set and its node are left alone');
   t.equal((await site.waitActive()).name, 'mn2', 'and so is its group');
   await site.lab.down();
 });

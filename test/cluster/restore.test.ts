@@ -117,7 +117,7 @@ test('backup and restore', async (t) => {
 
   await type(mn2, 'echo later >/srv/gpu/gpu.tmpl; rm -r /srv/gpu/more.pkglist /home/alice/.xcat; userdel -r bob');
   const changed = () => type(mn2, 'grep -r . /srv/gpu; ls -A /home/alice /var/lib/xcatha');
-  const picture = () =>
+  const snapshot = () =>
     type(
       mn2,
       `${readCib}; find ${site.directory} /var/lib/xcatha/journal.json -type f ! -name 'owner.*' -exec md5sum {} +`,
@@ -125,14 +125,14 @@ test('backup and restore', async (t) => {
   const configuration = await type(mn2, readCib);
 
   await t.test('a damaged backup is refused with nothing changed', async (t) => {
-    const unchanged = await picture();
+    const unchanged = await snapshot();
     await type(
       mn2,
       `cp -a ${backups}/xcatha-* /root/damaged; printf X | dd of=/root/damaged/xcat.tar bs=1 seek=9000 conv=notrunc`,
     );
     const refused = await mn2.exec(['xcatha-setup', 'restore', '/root/damaged'], limit);
     t.match(refused, { code: 2, stderr: /xcat\.tar is damaged/ });
-    t.equal(await picture(), unchanged);
+    t.equal(await snapshot(), unchanged);
   });
 
   await t.test('a restore that is killed can be rolled back', async (t) => {

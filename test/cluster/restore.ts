@@ -3,7 +3,7 @@ import type { LabNode } from '../lab';
 import { generousMs } from './client';
 import { problemsOf } from './findings';
 import { guideBlocks } from './guide';
-import { allowStrangers, type Late, learnLate } from './late';
+import { addDynamicRange, type Late, learnLate } from './late';
 import { Site, type SiteChoices } from './site';
 
 // Backup and restore by the commands of docs/guide/backup.md.
@@ -54,7 +54,7 @@ export interface Valuables {
 
 /** Gives the management node work that exists only on the shared storage. */
 export async function workOn(site: Site, active: LabNode): Promise<Valuables> {
-  await allowStrangers(site, active);
+  await addDynamicRange(site, active);
   const late = await learnLate(site, active);
   await site.xcat(active, 'chtab', 'key=system', 'passwd.username=root', 'passwd.password=it\'s "quoted", too');
   await active.writeFile('/install/postscripts/site-script', '#!/bin/sh\n', 0o755);

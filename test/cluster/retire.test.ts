@@ -36,7 +36,7 @@ const states = (node: LabNode, ...units: string[]) =>
 const configuration = () => active.run(['cibadmin', '--query', '--scope', 'configuration']);
 
 /** What a node in the second network is told. */
-function secondNetworkPicture(): Promise<string> {
+function secondNetworkSnapshot(): Promise<string> {
   return sh(
     active,
     `lsdef cn3 -i xcatmaster; grep -rh '10\\.89\\.0\\.' /tftpboot/pxelinux.cfg | sort
@@ -97,7 +97,7 @@ test('a lived-in pair with a node in a second network', async (t) => {
   await site.waitActive('mn1');
   await waitIdle(site);
   before = await firstSurvey(t, site, active, site.lab.vip);
-  plain = await secondNetworkPicture();
+  plain = await secondNetworkSnapshot();
   pid = await xcatdPid();
 });
 
@@ -105,7 +105,7 @@ test('the options are added', async (t) => {
   for (const node of [active, passive]) await node.run(['xcatha-setup', ...added], limit);
   await waitIdle(site);
   await sh(active, `rm ${spool}/old; echo new > ${spool}/new; echo new > ${key}`);
-  t.match(await secondNetworkPicture(), new RegExp(`xcatmaster=${address}[^]*XCAT=${address}[^]*\n${address}\n1\n$`));
+  t.match(await secondNetworkSnapshot(), new RegExp(`xcatmaster=${address}[^]*XCAT=${address}[^]*\n${address}\n1\n$`));
 });
 
 test('what cannot be retired is refused, and nothing changes', async (t) => {
@@ -134,12 +134,12 @@ test('what cannot be retired is refused, and nothing changes', async (t) => {
 });
 
 test('a run that is killed before it has changed the cluster is rolled back', async (t) => {
-  const found = await secondNetworkPicture();
+  const found = await secondNetworkSnapshot();
   await killAtEndOf(t, 'retire-last-copy');
   t.match(await active.exec(['xcatha-setup'], limit), { code: 2, stderr: /run xcatha-setup retire to continue/ });
   await active.run(['xcatha-setup', 'rollback'], limit);
   await waitIdle(site);
-  t.equal(await secondNetworkPicture(), found);
+  t.equal(await secondNetworkSnapshot(), found);
   t.equal(await states(active, 'jobd', 'stays'), 'disabled active disabled active\n');
   t.equal(await sh(active, `mountpoint -q ${spool}; ls -d ${spool}* ${key}*`), `${key}\n${spool}\n`);
 });
@@ -159,7 +159,7 @@ test('a run that is killed in one step after another ends with all of it retired
   t.notMatch(await active.readFile('/proc/1/mountinfo'), 'jobd');
   t.equal(await states(active, 'jobd', 'web.socket', 'stays'), 'enabled active enabled active disabled active\n');
   t.equal(await xcatdPid(), pid);
-  t.equal(await secondNetworkPicture(), plain);
+  t.equal(await secondNetworkSnapshot(), plain);
   const places = `/etc/bind /etc/dhcp /etc/ssh /var/lib/dhcp/dhcpd.leases /tftpboot ${site.directory}/.xcatha/nodes /etc/hosts`;
   t.equal(await sh(active, `grep -rlIF ${address} --exclude='db.*' ${places} || :`), '');
   t.notMatch(await sh(active, 'tabdump networks; tabdump noderes; tabdump bootparams'), address);

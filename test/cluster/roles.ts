@@ -2,7 +2,7 @@ import type { Test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitFor } from '../lab/processes';
 import { generousMs } from './client';
-import { directoriesPicture, keysPicture, namesPicture } from './picture';
+import { directoriesSnapshot, keysSnapshot, namesSnapshot } from './picture';
 import type { Site } from './site';
 
 /** A name that an administrator keeps in the management node's /etc/hosts, and in no table of xCAT. */
@@ -28,7 +28,7 @@ export class Roles {
   }
 
   private async ownOf(node: LabNode): Promise<string> {
-    return `${await namesPicture(node)}\n${await keysPicture(node)}`;
+    return `${await namesSnapshot(node)}\n${await keysSnapshot(node)}`;
   }
 
   /** Sets up the first node, and records the local directories before the cluster attaches the shared ones. */
@@ -112,7 +112,7 @@ export class Roles {
   }
 
   private directoriesOf(node: LabNode): Promise<string> {
-    return directoriesPicture(node, this.site.engine.paths);
+    return directoriesSnapshot(node, this.site.engine.paths);
   }
 
   private databaseUnits(): string[] {

@@ -265,7 +265,7 @@ export const repairedSeeds: readonly Seed[] = [
 ];
 
 /** Runs a seed's shell text on its node. */
-export async function sow(site: Site, active: LabNode, { on }: Seed, text: string): Promise<void> {
+export async function runOnSeedNode(site: Site, active: LabNode, { on }: Seed, text: string): Promise<void> {
   const standby = site.other(active);
   const node = on === 'active' ? active : standby;
   await node.run(['sh', '-ec', text, 'sh', standby.name, active.name], { timeoutMs: 60_000 });

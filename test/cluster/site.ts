@@ -50,7 +50,7 @@ export interface SiteChoices {
 }
 
 /** Tests that run on an existing site, by title. */
-export type Stories = Readonly<Record<string, (t: Test, site: Site) => Promise<void>>>;
+export type Scenarios = Readonly<Record<string, (t: Test, site: Site) => Promise<void>>>;
 
 /** The nodes that have each part of the active role at one moment. More than one node in a list is a conflict. */
 export interface Places {

@@ -2,7 +2,7 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import { killAgent } from '../campaign/agents';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { tellDualStack } from './dual-stack';
+import { testDualStack } from './dual-stack';
 import { check } from './findings';
 import { Site } from './site';
 
@@ -34,7 +34,7 @@ test('the second node has the ssh key that compute nodes authorize', async (t) =
 });
 
 test('an additional IPv6 address moves with the group', async (t) => {
-  await tellDualStack(t, site);
+  await testDualStack(t, site);
   await together();
   active = await site.waitActive();
 });

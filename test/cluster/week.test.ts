@@ -1,9 +1,9 @@
 import { setTimeout as setFileTimeout } from 'tap';
 import { engineNames } from './engine';
-import { tellWeek } from './week';
+import { weekTests } from './week';
 
 // WEEK_DATABASE names another database for it.
 setFileTimeout(1_800_000);
 
 const engine = engineNames.find((name) => name === process.env.WEEK_DATABASE) ?? 'mariadb';
-tellWeek({ engine, ...(engine === 'sqlite' ? {} : { movedBy: 'setup' as const }) });
+weekTests({ engine, ...(engine === 'sqlite' ? {} : { movedBy: 'setup' as const }) });

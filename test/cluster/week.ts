@@ -19,7 +19,7 @@ const limit = { timeoutMs: 300_000 };
 const newPassword = 'Another9LabSecret4Zz';
 
 /** Defines tests for a week of routine administration, starting from two fresh hosts. Each day continues from the previous one. */
-export function tellWeek(choices: SiteChoices): void {
+export function weekTests(choices: SiteChoices): void {
   const { engine = 'sqlite' } = choices;
   const names = ['cn1', ...addresses.keys()];
   let site: Site;

@@ -1,18 +1,18 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { agentNode, setUpAnew, setupWords, sharedDirectory, succeeds } from './agent-node';
 import { metadata, testersOn } from './ocf-tester';
-import { type Ground, subjectsOn, usualGround } from './subjects';
+import { type Deployment, defaultDeployment, subjectsOn } from './subjects';
 
 // The OCF contract with Debian 13's ocf-tester, schemas, shells and PostgreSQL. Parameter validation is not repeated here.
 setFileTimeout(1_800_000);
 
 const lab = agentNode('contract-debian13', { setUp: true, clusterStays: true, profile: 'debian13' });
-const onPostgresql: Ground = { engine: 'postgresql', attach: 'bind', directory: `${sharedDirectory}-postgresql` };
+const onPostgresql: Deployment = { engine: 'postgresql', attach: 'bind', directory: `${sharedDirectory}-postgresql` };
 
 test('on SQLite', async (t) => {
   const agents = await lab;
-  const ground: Ground = { ...usualGround, attach: 'bind' };
-  const subjects = subjectsOn(ground);
+  const deployment: Deployment = { ...defaultDeployment, attach: 'bind' };
+  const subjects = subjectsOn(deployment);
   for (const subject of subjects) {
     await t.test(`${subject.name}: its meta-data is valid and shown by the shells`, (t) =>
       metadata(t, agents.node, subject),
@@ -21,7 +21,7 @@ test('on SQLite', async (t) => {
   await testersOn(
     t,
     agents,
-    ground,
+    deployment,
     subjects.map(({ name }) => name),
   );
 });

@@ -1,14 +1,14 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import type { Parameter } from '../../lib/ocf/parameters';
-import { wholePicture } from '../cluster/picture';
+import { wholeSnapshot } from '../cluster/picture';
 import { type AgentNode, agentDirectory, agentNode, ends, runtimes, succeeds } from './agent-node';
 import { metadata, testersOn } from './ocf-tester';
-import { type Subject, subjectsOn, usualGround } from './subjects';
+import { defaultDeployment, type Subject, subjectsOn } from './subjects';
 
 // The contract of every agent: OCF RA API 1.1, ocf-tester, and the shells that read the meta-data.
 setFileTimeout(1_800_000);
 
-const subjects = subjectsOn(usualGround);
+const subjects = subjectsOn(defaultDeployment);
 const names = subjects.map(({ name }) => name);
 
 /** Invalid values by parameter type, and below by parameter name. */
@@ -49,7 +49,7 @@ for (const runtime of runtimes) {
       );
     }
     // Taken only now, because the shells create files in /root.
-    const before = await wholePicture(agents.node);
+    const before = await wholeSnapshot(agents.node);
     for (const subject of subjects) {
       if (isUsual) await t.test(`${subject.name}: bad parameters`, (t) => badParameters(t, agents, subject));
       await t.test(
@@ -57,9 +57,9 @@ for (const runtime of runtimes) {
         (t) => callers(t, agents, subject),
       );
     }
-    t.equal(await wholePicture(agents.node), before, 'none of it has changed the node');
+    t.equal(await wholeSnapshot(agents.node), before, 'none of it has changed the node');
     // It calls the actions, whose answers to the cluster do not depend on the build either.
-    if (isUsual) await testersOn(t, agents, usualGround, names);
+    if (isUsual) await testersOn(t, agents, defaultDeployment, names);
   });
 }
 

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { Test } from 'tap';
 import type { LabNode } from '../lab';
 import { type AgentNode, agentDirectory, succeeds } from './agent-node';
-import { type Ground, type Subject, subjectsOn } from './subjects';
+import { type Deployment, type Subject, subjectsOn } from './subjects';
 
 const limits = { timeoutMs: 600_000 };
 /** For each action, ms. ocf-tester gives 20 s, less than xcat-services advertises: its first start makes all configuration. */
@@ -12,11 +12,16 @@ const actionLimit = ['-o', 'CRM_meta_timeout=120000'];
  * Runs ocf-tester on the named agents in group order, starting each agent for its dependents, and finally stops all. The shared data is
  * tested in both attach modes.
  */
-export async function testersOn(t: Test, agents: AgentNode, ground: Ground, names: readonly string[]): Promise<void> {
-  const subjects = subjectsOn(ground);
+export async function testersOn(
+  t: Test,
+  agents: AgentNode,
+  deployment: Deployment,
+  names: readonly string[],
+): Promise<void> {
+  const subjects = subjectsOn(deployment);
   for (const subject of subjects) {
     for (const variant of names.includes(subject.name) ? variantsOf(subject) : []) {
-      await t.test(titleOf(variant, ground), (t) => ocfTester(t, agents, variant));
+      await t.test(titleOf(variant, deployment), (t) => ocfTester(t, agents, variant));
     }
     succeeds(t, await agents.call(subject.name, 'start', subject.good, limits), `${subject.name} starts`);
   }
@@ -30,7 +35,7 @@ function variantsOf(subject: Subject): Subject[] {
   return ['symlink', 'bind'].map((attach) => ({ ...subject, good: { ...subject.good, attach } }));
 }
 
-function titleOf({ name, good }: Subject, { engine }: Ground): string {
+function titleOf({ name, good }: Subject, { engine }: Deployment): string {
   const details = name === 'xcat-vip' ? '' : ` (${[engine, good.attach].filter(Boolean).join(', ')})`;
   return `ocf-tester: ${name}${details}`;
 }

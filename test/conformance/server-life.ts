@@ -28,7 +28,7 @@ export function testServer(server: ServerUnderTest, runtime: Runtime): void {
     succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is stopped');
   });
   test(`ocf-tester with ${server.engine}`, async (t) => {
-    const ground = { engine: server.engine, attach: 'symlink', directory: sharedDirectory } as const;
-    await testersOn(t, await lab, ground, ['xcat-db']);
+    const deployment = { engine: server.engine, attach: 'symlink', directory: sharedDirectory } as const;
+    await testersOn(t, await lab, deployment, ['xcat-db']);
   });
 }

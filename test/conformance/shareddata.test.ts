@@ -16,7 +16,7 @@ import {
 import { killed, powerCut } from './shareddata/crash';
 import { fullWithoutReserve, mountsBelow } from './shareddata/limits';
 import { lostOwner, otherOwner } from './shareddata/owner';
-import { agent, data, localPicture, mountData, type Scene, storageChildren, unmountData } from './shareddata/stage';
+import { agent, data, localSnapshot, mountData, type Scene, storageChildren, unmountData } from './shareddata/stage';
 import { deadStorage, directoryRenamed, directoryUnmounted, readOnlyStorage } from './shareddata/storage';
 
 setFileTimeout(1_200_000);
@@ -57,10 +57,10 @@ for (const runtime of runtimes) {
       await t.test(name, async (t) => {
         await mountData(node);
         t.teardown(() => unmountData(node));
-        const before = await localPicture(node);
+        const before = await localSnapshot(node);
         await run(t, { agents, node, runtime });
         ends(t, await agents.call(agent, 'monitor', data), 7, undefined, 'probe');
-        t.equal(await localPicture(node), before, "the node's own disk is as it was");
+        t.equal(await localSnapshot(node), before, "the node's own disk is as it was");
         t.equal(await storageChildren(node), 0, 'no child is left behind');
       });
     }

@@ -1,5 +1,5 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
-import { namesPicture, treePicture } from '../cluster/picture';
+import { namesSnapshot, treeSnapshot } from '../cluster/picture';
 import type { FaultAction } from '../faults/table';
 import { waitUntil } from '../lab/processes';
 import { type AgentName, type AgentNode, agentNode, type Outcome, type Parameters } from './agent-node';
@@ -28,14 +28,14 @@ for (const storage of storages) {
     const agents = await lab;
     const { node } = agents;
     await agents.install('bun');
-    const before = await picture(agents);
+    const before = await snapshot(agents);
     await storage.prepare(node);
     await t.test('monitored', (t) => monitored(t, agents, storage));
     await t.test('stopped', (t) => stopped(t, agents, storage));
     await t.test('started', (t) => started(t, agents, storage));
     await t.test('attached by bind mounts', (t) => bound(t, agents, storage));
     await storage.remove(node);
-    t.equal(await picture(agents), before, 'the node is as it was');
+    t.equal(await snapshot(agents), before, 'the node is as it was');
   });
 }
 
@@ -50,7 +50,7 @@ test('stop fails while an xcatd process is blocked on hung storage', async (t) =
   const home = '/run/client';
   await node.run(['mkdir', '-p', home]);
   await node.run(['cp', '-rL', '/root/.xcat', home]);
-  await storage.fallIll(node);
+  await storage.injectFault(node);
   await node.run(['sh', '-c', `HOME=${home} setsid /opt/xcat/sbin/tabdump site </dev/null >/dev/null 2>&1 &`]);
   // Until somebody kills it, it sleeps as if it could be interrupted.
   const waits = async () => /^request_wait_answer +xcatd: /m.test(await node.run(['ps', '-eo', 'wchan:24=,args=']));
@@ -93,15 +93,15 @@ test('monitor and stop work when /run is full', async (t) => {
   await storage.remove(node);
 });
 
-async function picture({ node }: AgentNode): Promise<string> {
-  return [await namesPicture(node), await treePicture(node, paths)].join('\n');
+async function snapshot({ node }: AgentNode): Promise<string> {
+  return [await namesSnapshot(node), await treeSnapshot(node, paths)].join('\n');
 }
 
 /** With all members started, each monitor in turn is the first to meet the fault. */
 async function monitored(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   for (const agent of members) await succeed(t, agents, agent, 'start');
   for (const agent of members) {
-    await storage.fallIll(agents.node);
+    await storage.injectFault(agents.node);
     await meets(t, agents, storage, agent, 'monitor');
     await meets(t, agents, storage, agent, 'monitor 10');
     await meets(t, agents, storage, agent, 'monitor 10');
@@ -113,7 +113,7 @@ async function monitored(t: Test, agents: AgentNode, storage: Storage): Promise<
 
 /** All monitors run under the fault, and then the group is stopped. */
 async function stopped(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
-  await storage.fallIll(agents.node);
+  await storage.injectFault(agents.node);
   for (const agent of members)
     for (const action of ['monitor', 'monitor 10'] as const) await act(agents, agent, action);
   await atMostOneStuck(t, agents, 'all together');
@@ -129,7 +129,7 @@ async function stopped(t: Test, agents: AgentNode, storage: Storage): Promise<vo
 async function started(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   await succeed(t, agents, 'xcat-vip', 'start');
   for (const agent of ['xcat-shareddata', 'xcat-db', 'xcat-services'] as const) {
-    await storage.fallIll(agents.node);
+    await storage.injectFault(agents.node);
     await meets(t, agents, storage, agent, 'start');
     await succeed(t, agents, agent, 'stop');
     await atMostOneStuck(t, agents, agent);
@@ -137,7 +137,7 @@ async function started(t: Test, agents: AgentNode, storage: Storage): Promise<vo
     await succeed(t, agents, agent === 'xcat-services' ? 'xcat-db' : agent, 'start');
   }
   for (const agent of [...members].reverse()) await succeed(t, agents, agent, 'stop');
-  await storage.fallIll(agents.node);
+  await storage.injectFault(agents.node);
   await meets(t, agents, storage, 'xcat-vip', 'start');
   await succeed(t, agents, 'xcat-vip', 'stop');
   await recovers(agents, storage);
@@ -148,7 +148,7 @@ async function bound(t: Test, agents: AgentNode, storage: Storage): Promise<void
   const call = (action: 'start' | 'stop') =>
     agents.call('xcat-shareddata', action, { ...parameters['xcat-shareddata'], attach: 'bind' }, limits(action));
   t.equal((await call('start')).code, 0, 'start');
-  await storage.fallIll(agents.node);
+  await storage.injectFault(agents.node);
   const outcome = await call('stop');
   fault(t, outcome, { ...row(storage, 'xcat-shareddata', 'stop'), agent: 'xcat-shareddata (bind)' });
   await atMostOneStuck(t, agents, 'bind');

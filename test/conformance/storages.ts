@@ -13,7 +13,7 @@ export interface Storage {
   readonly situation: string;
   /** Mounts the shared data without the fault. */
   readonly prepare: (node: LabNode) => Promise<void>;
-  readonly fallIll: (node: LabNode) => Promise<void>;
+  readonly injectFault: (node: LabNode) => Promise<void>;
   readonly recover: (node: LabNode) => Promise<void>;
   readonly remove: (node: LabNode) => Promise<void>;
   /** The results that differ from those on healthy storage. */
@@ -47,7 +47,7 @@ export const storages: readonly Storage[] = [
       await node.run(['mount', '-t', 'tmpfs', '-o', 'size=12m,mode=755', 'tmpfs', mounted]);
       await node.run(['cp', '--archive', `${sharedDirectory}/.`, mounted]);
     },
-    fallIll: async (node) => void (await node.exec(['dd', 'if=/dev/zero', `of=${mounted}/filler`, 'bs=4k'])),
+    injectFault: async (node) => void (await node.exec(['dd', 'if=/dev/zero', `of=${mounted}/filler`, 'bs=4k'])),
     recover: async (node) => void (await node.run(['rm', '-f', `${mounted}/filler`])),
     remove: (node) => unmount(node),
     answers: { 'xcat-shareddata': { 'monitor 10': [190, 'storage-full'] } },
@@ -55,7 +55,7 @@ export const storages: readonly Storage[] = [
   {
     situation: 'the shared directory is no longer mounted',
     prepare: mountData,
-    fallIll: (node) => unmount(node),
+    injectFault: (node) => unmount(node),
     recover: mountData,
     remove: (node) => unmount(node),
     answers: {
@@ -82,7 +82,7 @@ function served(situation: string, health: Health, answers: Storage['answers']):
     prepare: async (node) => {
       storage = await SickStorage.at(node, sharedDirectory, mounted);
     },
-    fallIll: async () => storage?.becomes(health),
+    injectFault: async () => storage?.becomes(health),
     recover: async () => storage?.becomes('well'),
     remove: async () => storage?.end(),
     answers,

@@ -14,7 +14,7 @@ export interface Subject {
 }
 
 /** The database engine, attach mode and shared directory of a set-up. */
-export interface Ground {
+export interface Deployment {
   readonly engine: EngineName;
   readonly attach: 'symlink' | 'bind';
   /** The directory that was given to xcatha-setup. */
@@ -22,10 +22,10 @@ export interface Ground {
 }
 
 /** The defaults, which need no extra agent parameters. */
-export const usualGround: Ground = { engine: 'sqlite', attach: 'symlink', directory: sharedDirectory };
+export const defaultDeployment: Deployment = { engine: 'sqlite', attach: 'symlink', directory: sharedDirectory };
 
 /** The agents in group order. Each depends on those before it. */
-export function subjectsOn({ engine, attach, directory }: Ground): Subject[] {
+export function subjectsOn({ engine, attach, directory }: Deployment): Subject[] {
   const ofEngine = engine === 'sqlite' ? {} : { database: engine };
   const ofAttach = attach === 'symlink' ? {} : { attach };
   return [

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { namesPicture } from '../cluster/picture';
+import { namesSnapshot } from '../cluster/picture';
 import { waitUntil } from '../lab/processes';
 import { type AgentNode, agentNode, casesOf, runtimes } from './agent-node';
 
@@ -26,9 +26,9 @@ export function vipTests(name: string, cases: Readonly<Record<string, VipCase>>,
       await agents.install(runtime);
       for (const [title, run] of casesOf(runtime, cases)) {
         await t.test(title, async (t) => {
-          const before = await picture(agents);
+          const before = await snapshot(agents);
           await run(t, agents);
-          t.equal(await picture(agents), before, 'the node is as it was');
+          t.equal(await snapshot(agents), before, 'the node is as it was');
         });
       }
     });
@@ -38,14 +38,14 @@ export function vipTests(name: string, cases: Readonly<Record<string, VipCase>>,
 export type VipPreparation = (agents: AgentNode) => Promise<void>;
 
 /** What the agent can change on a node: name files, host name, addresses, interfaces' settings. */
-async function picture({ node }: AgentNode): Promise<string> {
+async function snapshot({ node }: AgentNode): Promise<string> {
   const addresses = await node.run(['sh', '-c', 'ip -o address show | grep -v " fe80:"']);
   const settings = await node.run([
     'sh',
     '-c',
     'cat /proc/sys/net/ipv*/conf/*/ndisc_notify /proc/sys/net/ipv4/conf/*/promote_secondaries',
   ]);
-  return [await namesPicture(node), addresses, settings].join('\n');
+  return [await namesSnapshot(node), addresses, settings].join('\n');
 }
 
 /** Where a node holds an address: what `ip` says of it, empty when it is nowhere. */

@@ -8,7 +8,7 @@ export interface PrintedLine {
 const screen = { columns: 112, rows: 26, advance: 7.2, line: 17, margin: 14 };
 /** No pause is shown longer than this, and the last picture stays for a while, s. */
 const longestPause = 1.2;
-const lastPicture = 8;
+const lastFrame = 8;
 
 const style = `
   text { font: 12px ui-monospace, Menlo, Consolas, monospace; fill: #d1d7e0; white-space: pre }
@@ -21,7 +21,7 @@ const style = `
  */
 export function recording(printed: readonly PrintedLine[]): string {
   const lines = paced(printed);
-  const length = (lines.at(-1)?.at ?? 0) + lastPicture;
+  const length = (lines.at(-1)?.at ?? 0) + lastFrame;
   const scrolled = (index: number) => `0 ${-Math.max(0, index + 1 - screen.rows) * screen.line}`;
   const texts = lines.map(({ at, text }, index) => {
     const look = text.startsWith('== ') ? ' class="title"' : text.includes('   -   ') ? ' class="outage"' : '';

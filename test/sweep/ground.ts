@@ -1,5 +1,5 @@
 import { serviceUnits } from '../cluster/names';
-import { ownPicture } from '../cluster/picture';
+import { ownSnapshot } from '../cluster/picture';
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 
@@ -10,7 +10,7 @@ const savedCib = `${saved}-cib.xml`;
 export const limit = { timeoutMs: 300_000 };
 
 /** The node on which a set-up is swept, and how to reset it without using xcatha. */
-export interface Ground {
+export interface SweepTarget {
   readonly node: LabNode;
   /** The command under test, and the one that undoes it. */
   command(): Promise<readonly string[]>;
@@ -20,7 +20,7 @@ export interface Ground {
   /** Puts everything back to what was saved, from whatever state. */
   restore(): Promise<void>;
   /** All that a set-up of the node changes, as text. */
-  picture(): Promise<string>;
+  snapshot(): Promise<string>;
   /** Waits for the result of a completed set-up. Throws on timeout. */
   settle(): Promise<void>;
   /** After a kill: has the cluster start the group, and returns what is wrong with the result. */
@@ -34,7 +34,7 @@ export interface Ground {
 }
 
 /** The first node to be set up. It must be in standby, because the snapshots of an active node keep changing. */
-export class FirstNode implements Ground {
+export class FirstNode implements SweepTarget {
   readonly node: LabNode;
   readonly undoCommand: readonly string[] = ['xcatha-setup', 'remove'];
   readonly #units: readonly string[];
@@ -100,7 +100,7 @@ export class FirstNode implements Ground {
   }
 
   /** Everything that a set-up changes on the node, and the shared data except .xcatha. */
-  async picture(): Promise<string> {
+  async snapshot(): Promise<string> {
     const shared = ['find', this.site.directory, '-name', '.xcatha', '-prune', '-o', '-printf', '%p %y %U:%G %m %l\n'];
     // A database server's file names vary, so only its top directory is compared.
     const inside = this.site.engine.paths
@@ -110,14 +110,14 @@ export class FirstNode implements Ground {
     const data = (await this.node.run(shared))
       .split('\n')
       .filter((line) => !/\.sqlite|\/xcat d /.test(line) && !isData(line));
-    return [await this.nodePicture(), ...data.sort()].join('\n');
+    return [await this.nodeSnapshot(), ...data.sort()].join('\n');
   }
 
-  protected async nodePicture(): Promise<string> {
+  protected async nodeSnapshot(): Promise<string> {
     const { node } = this;
     const addresses = (await node.run(['ip', '-o', '-4', 'address'])).replaceAll(/ valid_lft.*/g, '');
     const cib = await node.run(['cibadmin', '-Q', '-o', 'configuration']);
-    return [await ownPicture(node), addresses, cib].join('\n');
+    return [await ownSnapshot(node), addresses, cib].join('\n');
   }
 
   async settle(): Promise<void> {}

@@ -2,12 +2,12 @@ import { setTimeout as setFileTimeout } from 'tap';
 import { Site } from '../cluster/site';
 import { type AgentNode, agentNode, runtimes } from '../conformance/agent-node';
 import { databaseNames, sweptDatabase } from './databases';
-import { FirstNode, type Ground } from './ground';
+import { FirstNode, type SweepTarget } from './ground';
 import { isClean, summary } from './report';
 import { RestoringNode } from './restoring-node';
 import { sweepAll } from './run';
 import { SecondNode, staysOnFirst } from './second-node';
-import { type Aftermath, aftermaths, restoreAftermaths, SetupSweep } from './setup-sweep';
+import { type Recovery, recoveries, restoreRecoveries, SetupSweep } from './setup-sweep';
 import { Stages } from './stages';
 import { type Extent, modes, whole } from './strikes';
 import { type Subject, subjectsOn } from './subjects';
@@ -46,9 +46,9 @@ async function sweepSetup(which: string, engine: DatabaseName, stages: Stages): 
     words: staysOnFirst,
   });
   const extent: Extent = { ...sampled(sampleSizes.setup), points: 'each' };
-  const sweepOn = async (name: string, ground: Ground, ways: readonly Aftermath[] = aftermaths) => {
-    const sweep = new SetupSweep(site, ground);
-    const asked = chosen('AFTER', restoreAftermaths).filter((one) => ways.includes(one));
+  const sweepOn = async (name: string, target: SweepTarget, ways: readonly Recovery[] = recoveries) => {
+    const sweep = new SetupSweep(site, target);
+    const asked = chosen('AFTER', restoreRecoveries).filter((one) => ways.includes(one));
     // In the sample, the recoveries alternate from point to point.
     for (const after of isFull || process.env.AFTER ? asked : [undefined]) {
       for (const mode of chosen('MODE', modes)) {
@@ -66,7 +66,7 @@ async function sweepSetup(which: string, engine: DatabaseName, stages: Stages): 
     if (which !== 'restore') await sweepOn('setup-second', new SecondNode(site));
     if (which === 'setup-second') return;
     await site.setUp('mn2');
-    await sweepOn('restore', new RestoringNode(site), restoreAftermaths);
+    await sweepOn('restore', new RestoringNode(site), restoreRecoveries);
   } finally {
     await site.lab.down();
   }

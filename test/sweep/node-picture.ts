@@ -3,7 +3,7 @@ import { waitUntil } from '../lab/processes';
 import type { SweptDatabase } from './databases';
 
 /** The state of a node as text, by aspect. */
-export type NodePicture = Readonly<Record<string, string>>;
+export type NodeSnapshot = Readonly<Record<string, string>>;
 
 const whatIsThere = '-type f -exec sha256sum {} + -o -printf "%p %y %U:%G %m %l\\n"';
 
@@ -33,7 +33,7 @@ const parts: Readonly<Record<string, string>> = {
  * Takes a snapshot of a node and its shared directory. Omits the owner files, including partly written ones, and the files that DNS, DHCP,
  * xcatha-clients and the `running` database write.
  */
-export async function nodePicture({ node }: AgentNode, running: SweptDatabase | undefined): Promise<NodePicture> {
+export async function nodeSnapshot({ node }: AgentNode, running: SweptDatabase | undefined): Promise<NodeSnapshot> {
   const left = [
     './.xcatha/owner.*',
     './.xcatha/.new-owner*',
@@ -50,23 +50,23 @@ export async function nodePicture({ node }: AgentNode, running: SweptDatabase | 
 }
 
 /** Takes a snapshot once the agents' background processes have exited. */
-export async function settledPicture(
+export async function settledSnapshot(
   agents: AgentNode,
   running: SweptDatabase | undefined,
   timeoutMs: number,
-): Promise<NodePicture> {
-  let picture = await nodePicture(agents, running);
+): Promise<NodeSnapshot> {
+  let snapshot = await nodeSnapshot(agents, running);
   const settled = async () => {
-    if (!/xcatha internal|arping/.test(picture.processes ?? '')) return true;
-    picture = await nodePicture(agents, running);
+    if (!/xcatha internal|arping/.test(snapshot.processes ?? '')) return true;
+    snapshot = await nodeSnapshot(agents, running);
     return false;
   };
   await waitUntil(settled, timeoutMs, 'no agent works in the background');
-  return picture;
+  return snapshot;
 }
 
 /** The lines that differ between two snapshots, by aspect. */
-export function differences(before: NodePicture, after: NodePicture): string[] {
+export function differences(before: NodeSnapshot, after: NodeSnapshot): string[] {
   return Object.keys(before).flatMap((part) => {
     const [old, now] = [before[part]?.split('\n') ?? [], after[part]?.split('\n') ?? []];
     const lost = old.filter((line) => !now.includes(line)).map((line) => `-${line}`);

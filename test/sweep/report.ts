@@ -27,9 +27,9 @@ export function isClean({ reached, absent = false, complaints }: Result): boolea
 }
 
 /** Formats a result: the injected fault, the action's response, and any problems. */
-export function resultLine({ subject, action, strike, reached, absent, complaints, answer }: Result): string {
-  if (absent) return `skipped ${subject} ${action}: ${strike} (only some runs make this call)`;
+export function resultLine({ subject, action, injection, reached, absent, complaints, answer }: Result): string {
+  if (absent) return `skipped ${subject} ${action}: ${injection} (only some runs make this call)`;
   const wrong = [...(reached ? [] : ['this point was not reached']), ...complaints];
   const said = answer === undefined || answer === '0' ? '' : ` (${answer})`;
-  return `${wrong.length === 0 ? 'ok' : 'NOT OK'} ${subject} ${action}: ${strike}${said}${wrong.map((each) => `\n    ${each}`).join('')}`;
+  return `${wrong.length === 0 ? 'ok' : 'NOT OK'} ${subject} ${action}: ${injection}${said}${wrong.map((each) => `\n    ${each}`).join('')}`;
 }

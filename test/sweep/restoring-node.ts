@@ -43,9 +43,9 @@ export class RestoringNode extends SecondNode {
   }
 
   /** A cleanup leaves its time in the configuration, and an option that is deleted leaves its empty set. */
-  override async picture(): Promise<string> {
+  override async snapshot(): Promise<string> {
     const data = await this.node.run(['ls', this.site.directory]);
-    const own = (await super.picture()).split('\n').filter((line) => !/last-lrm-refresh|meta_attributes/.test(line));
+    const own = (await super.snapshot()).split('\n').filter((line) => !/last-lrm-refresh|meta_attributes/.test(line));
     return [...own, data].join('\n');
   }
 

@@ -17,7 +17,7 @@ export interface Choice {
 }
 
 /** Sweeps each subject on a node that is set up, and reports each result. */
-export async function sweepAll(agents: AgentNode, choice: Choice, tell: (result: Result) => void): Promise<void> {
+export async function sweepAll(agents: AgentNode, choice: Choice, report: (result: Result) => void): Promise<void> {
   const { runtime, database, modes, once } = choice;
   await agents.install(runtime);
   await prepareTracer(agents.node);
@@ -28,7 +28,7 @@ export async function sweepAll(agents: AgentNode, choice: Choice, tell: (result:
     for (const member of subject.below) await must(agents, member, 'start');
     const known = (once && seen.get(subject.agent)) || new Set<string>();
     const sweep = new Sweep(agents, subject, database);
-    seen.set(subject.agent, new Set([...known, ...(await sweep.run(modes, extent, known, tell))]));
+    seen.set(subject.agent, new Set([...known, ...(await sweep.run(modes, extent, known, report))]));
     for (const member of [...subject.below].reverse()) await must(agents, member, 'stop');
   }
 }

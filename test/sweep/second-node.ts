@@ -19,8 +19,8 @@ export class SecondNode extends FirstNode {
   }
 
   /** Without the shared data: the management node works on it by now. */
-  override picture(): Promise<string> {
-    return this.nodePicture();
+  override snapshot(): Promise<string> {
+    return this.nodeSnapshot();
   }
 
   override async settle(): Promise<void> {

@@ -1,11 +1,11 @@
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { invocations } from '../cluster/replacement';
 import { Site } from '../cluster/site';
-import { FirstNode, type Ground, limit } from './ground';
+import { FirstNode, limit, type SweepTarget } from './ground';
 import { resultLine, summary } from './report';
 import { RestoringNode } from './restoring-node';
 import { SecondNode, staysOnFirst } from './second-node';
-import { type Aftermath, SetupSweep } from './setup-sweep';
+import { type Recovery, SetupSweep } from './setup-sweep';
 import type { Extent } from './strikes';
 import type { Result } from './sweep';
 
@@ -67,16 +67,16 @@ test('a killed restore can be repeated or rolled back, and the cluster does not 
 });
 
 /** Sweeps a small sample, and then the chosen points. */
-async function sweepOn(t: Test, ground: Ground, chosen: Extent, after: Aftermath): Promise<void> {
+async function sweepOn(t: Test, target: SweepTarget, chosen: Extent, after: Recovery): Promise<void> {
   const results: Result[] = [];
-  const tell = (result: Result) => {
+  const report = (result: Result) => {
     results.push(result);
     t.strictSame(result.complaints, [], resultLine(result));
   };
-  const sweep = new SetupSweep(site, ground);
-  await sweep.run(['kill'], some, undefined, tell);
+  const sweep = new SetupSweep(site, target);
+  await sweep.run(['kill'], some, undefined, report);
   const sofar = results.length;
-  await sweep.run(['kill'], chosen, after, tell);
+  await sweep.run(['kill'], chosen, after, report);
   t.ok(results.length > sofar, 'the chosen points are there');
   for (const line of summary(results)) t.comment(line);
   // Slow services are polled, so the number of calls varies between runs.

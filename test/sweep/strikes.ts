@@ -1,7 +1,7 @@
 import { logFile, type Point } from './points';
 
 /** A fault and the point at which it is injected. Times are in ms. */
-export type Strike =
+export type Injection =
   /** Killed `afterMs` after it enters (or, having started a child, leaves) the call. */
   | {
       readonly how: 'kill';
@@ -50,7 +50,12 @@ const shortMs = 20;
 const scratchFile = '/.scratch.';
 
 /** The injections of a sweep, in the order of the points. `seen` names the points that have already been tested. */
-export function strikesAt(points: readonly Point[], mode: Mode, extent: Extent, seen: ReadonlySet<string>): Strike[] {
+export function injectionsAt(
+  points: readonly Point[],
+  mode: Mode,
+  extent: Extent,
+  seen: ReadonlySet<string>,
+): Injection[] {
   const waysOf = mode === 'kill' ? kills : failures;
   const unlike = distinct(points);
   const chosen =
@@ -58,15 +63,15 @@ export function strikesAt(points: readonly Point[], mode: Mode, extent: Extent, 
       ? unlike.filter((point) => !seen.has(pointName(point)))
       : points.filter((point) => unlike.includes(point) || !point.name.includes(scratchFile));
   const ways = chosen.map(waysOf);
-  const inTurn = (all: readonly Strike[], index: number) => all.filter((_way, at) => at === index % all.length);
+  const inTurn = (all: readonly Injection[], index: number) => all.filter((_way, at) => at === index % all.length);
   const { atMost, also, part, matching } = extent;
-  const strikes = ways
+  const injections = ways
     .flatMap((all, index) => (extent.points === 'all' ? all : inTurn(all, index)))
-    .filter((blow) => matching?.test(strikeName(blow)) ?? true);
-  if (part) return strikes.filter((_strike, index) => index % part.of === part.number - 1);
-  if (atMost === undefined) return strikes;
-  const few = spread(strikes, atMost);
-  return ways.flat().filter((blow) => few.includes(blow) || also?.test(strikeName(blow)));
+    .filter((injection) => matching?.test(injectionName(injection)) ?? true);
+  if (part) return injections.filter((_injection, index) => index % part.of === part.number - 1);
+  if (atMost === undefined) return injections;
+  const few = spread(injections, atMost);
+  return ways.flat().filter((injection) => few.includes(injection) || also?.test(injectionName(injection)));
 }
 
 /** Each change of the set-up's journal is a point of its own: it says how far the set-up is. */
@@ -83,15 +88,15 @@ export function pointName({ syscall, name }: Point): string {
 }
 
 /** Killed before each change; and before, right after and in the middle of each command. In turn as a group and alone. */
-function kills(point: Point, index: number): Strike[] {
+function kills(point: Point, index: number): Injection[] {
   const { kind, command, name } = point;
   if (kind === 'sync' || name.endsWith(logFile)) return [];
   const one = index % 2 === 0 ? 'group' : 'process';
   const other = index % 2 === 0 ? 'process' : 'group';
-  const before: Strike = { how: 'kill', point, side: 'enter', afterMs: 0, victim: one };
+  const before: Injection = { how: 'kill', point, side: 'enter', afterMs: 0, victim: one };
   if (command === undefined) return [before];
   const after = { how: 'kill', point, side: 'exit', afterMs: 0 } as const;
-  const ways: Strike[] = [before, { ...after, victim: one }, { ...after, victim: other }];
+  const ways: Injection[] = [before, { ...after, victim: one }, { ...after, victim: other }];
   // A program that is called by its path runs in the background, or has its own points.
   if (command.ms < shortMs || !command.byName) return ways;
   const middle = { ...after, afterMs: Math.round(command.ms / 2) };
@@ -99,12 +104,12 @@ function kills(point: Point, index: number): Strike[] {
 }
 
 /** A call that changes something fails; a command cannot be started, or fails. */
-function failures(point: Point): Strike[] {
+function failures(point: Point): Injection[] {
   const { kind, command } = point;
   if (kind === 'end') return [];
   if (command === undefined) return [{ how: 'error', point, error: errorOf(point) }];
-  const unborn: Strike = { how: 'error', point, error: 'EAGAIN' };
-  return command.byName ? [{ how: 'command', point }, unborn] : [unborn];
+  const spawnFailure: Injection = { how: 'error', point, error: 'EAGAIN' };
+  return command.byName ? [{ how: 'command', point }, spawnFailure] : [spawnFailure];
 }
 
 /** What a full or a broken disk answers to such a call. */
@@ -119,18 +124,18 @@ function spread<Item>(items: readonly Item[], count: number): Item[] {
 }
 
 /** Describes an injection. */
-export function strikeName(strike: Strike): string {
-  const { point } = strike;
+export function injectionName(injection: Injection): string {
+  const { point } = injection;
   const where = `${point.syscall} ${point.ordinal}, ${point.name}`;
-  switch (strike.how) {
+  switch (injection.how) {
     case 'error':
-      return `${strike.error} at ${where}`;
+      return `${injection.error} at ${where}`;
     case 'command':
       return `failing at ${where}`;
     case 'kill': {
-      const side = strike.side === 'enter' ? 'before' : 'right after';
-      const when = strike.afterMs === 0 ? side : `${strike.afterMs} ms after`;
-      return `${strike.victim} killed ${when} ${where}`;
+      const side = injection.side === 'enter' ? 'before' : 'right after';
+      const when = injection.afterMs === 0 ? side : `${injection.afterMs} ms after`;
+      return `${injection.victim} killed ${when} ${where}`;
     }
   }
 }

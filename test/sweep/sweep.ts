@@ -1,12 +1,12 @@
 import type { AgentNode, Outcome, Parameters } from '../conformance/agent-node';
 import { waitUntil } from '../lab/processes';
 import { rowsOf, type SweptDatabase } from './databases';
-import { differences, type NodePicture, nodePicture, settledPicture } from './node-picture';
+import { differences, type NodeSnapshot, nodeSnapshot, settledSnapshot } from './node-picture';
 import type { Point } from './points';
-import { strikeWithRetries } from './retry';
-import { type Extent, type Mode, pointName, type Strike, strikeName, strikesAt } from './strikes';
+import { injectWithRetries } from './retry';
+import { type Extent, type Injection, injectionName, injectionsAt, type Mode, pointName } from './strikes';
 import type { Subject, SweptAction } from './subjects';
-import { recordPoints, type Swept, strike } from './tracer';
+import { inject, recordPoints, type Swept } from './tracer';
 import { misstatements } from './truth';
 
 /** The result of one injection. */
@@ -15,7 +15,7 @@ export interface Result {
   /** For an agent, the action under test. For the set-up, the recovery. */
   readonly action: string;
   readonly mode: Mode;
-  readonly strike: string;
+  readonly injection: string;
   readonly reached: boolean;
   /** The call depends on timing: neither this run nor a new recording made it, so there was nothing to test. */
   readonly absent?: true;
@@ -36,7 +36,7 @@ const settleMs = 8000;
 /** Injects a fault at each point of an agent's start and stop. The cluster's recovery (stop, start, monitor) must then succeed. */
 export class Sweep {
   /** The node while the agent is stopped, and the database's rows. */
-  #before: NodePicture = {};
+  #before: NodeSnapshot = {};
   #rows: string | undefined;
   #running = false;
   /** The database, if it runs with the agent. */
@@ -58,23 +58,23 @@ export class Sweep {
     modes: readonly Mode[],
     extent: Extent,
     seen: ReadonlySet<string>,
-    tell: (result: Result) => void,
+    report: (result: Result) => void,
   ): Promise<readonly string[]> {
     // One cycle first, so that the snapshot includes what only the first start creates.
     await this.#must('start');
     this.#rows = await this.#lookAtRows();
     await this.#must('stop');
-    this.#before = await settledPicture(this.agents, this.#database, settleMs);
+    this.#before = await settledSnapshot(this.agents, this.#database, settleMs);
     const points = {
       start: await recordPoints(this.agents.node, this.#swept('start')),
       stop: await recordPoints(this.agents.node, this.#swept('stop')),
     };
     for (const mode of modes) {
       for (const action of actions.filter((one) => one === (extent.only ?? one))) {
-        for (const [index, blow] of strikesAt(points[action], mode, extent, seen).entries()) {
+        for (const [index, injection] of injectionsAt(points[action], mode, extent, seen).entries()) {
           const whole = action === 'stop' || index % extent.restartEvery === 0;
-          const result = await this.#strike(action, points[action], blow, whole);
-          tell({ subject: this.subject.name, action, mode, strike: strikeName(blow), ...result });
+          const result = await this.#inject(action, points[action], injection, whole);
+          report({ subject: this.subject.name, action, mode, injection: injectionName(injection), ...result });
         }
       }
     }
@@ -87,7 +87,7 @@ export class Sweep {
     return (through) => this.agents.call(agent, action, parameters, { timeoutMs: timeoutMs[action], through });
   }
 
-  async #strike(action: SweptAction, points: readonly Point[], blow: Strike, whole: boolean): Promise<Verdict> {
+  async #inject(action: SweptAction, points: readonly Point[], injection: Injection, whole: boolean): Promise<Verdict> {
     const { node } = this.agents;
     const prepare = async () => {
       await this.#ready(action);
@@ -95,11 +95,11 @@ export class Sweep {
     };
     const repeatable = {
       record: () => prepare().then(() => recordPoints(node, this.#swept(action))),
-      strike: (aimed: Strike) => prepare().then(() => strike(node, this.#swept(action), aimed)),
+      inject: (aimed: Injection) => prepare().then(() => inject(node, this.#swept(action), aimed)),
     };
-    const struck = await strikeWithRetries(repeatable, points, blow);
-    if (!struck) return absentCall;
-    const { reached, outcome } = struck;
+    const injected = await injectWithRetries(repeatable, points, injection);
+    if (!injected) return absentCall;
+    const { reached, outcome } = injected;
     const complaints = outcome ? await misstatements(this.agents, this.subject, action, outcome) : [];
     complaints.push(...(await this.#sequence(whole)));
     if (complaints.length > 0) await this.#startAfresh();
@@ -130,7 +130,7 @@ export class Sweep {
   async #remains(): Promise<string[]> {
     let remains: string[] = [];
     const none = async () => {
-      remains = differences(this.#before, await nodePicture(this.agents, this.#database));
+      remains = differences(this.#before, await nodeSnapshot(this.agents, this.#database));
       return remains.length === 0;
     };
     await waitUntil(none, settleMs, 'nothing is left').catch(() => undefined);
@@ -145,7 +145,7 @@ export class Sweep {
   async #startAfresh(): Promise<void> {
     await this.#act('stop', this.subject.parameters);
     await this.agents.node.exec(['pkill', '-KILL', '--full', 'xcatha internal']);
-    this.#before = await settledPicture(this.agents, this.#database, settleMs);
+    this.#before = await settledSnapshot(this.agents, this.#database, settleMs);
   }
 
   /** Brings the node to where the action begins. */

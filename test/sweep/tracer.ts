@@ -5,11 +5,11 @@ import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
 import { failingCommand } from './failing-command';
 import { type Point, pointsOf, tracedCalls } from './points';
-import type { Strike } from './strikes';
+import type { Injection } from './strikes';
 import { parseTrace } from './trace';
 
 /** The result of a run with an injected fault. */
-export interface Struck {
+export interface InjectedRun {
   readonly reached: boolean;
   /** What it answered; undefined when it was killed. */
   readonly outcome: Outcome | undefined;
@@ -18,7 +18,7 @@ export interface Struck {
 const directory = '/var/lib/sweep';
 const driver = `${directory}/strike.py`;
 const log = `${directory}/trace`;
-const codeWhenStruck = 200;
+const codeWhenKilled = 200;
 /** How long strace delays the call, which must outlast the kill (µs). */
 const hold = 60_000_000;
 
@@ -39,26 +39,26 @@ export async function recordPoints(node: LabNode, swept: Swept): Promise<Point[]
 }
 
 /** Runs the command and injects the fault. */
-export async function strike(node: LabNode, swept: Swept, blow: Strike): Promise<Struck> {
-  if (blow.how === 'command') return failingCommand(node, blow.point, () => swept([]));
+export async function inject(node: LabNode, swept: Swept, injection: Injection): Promise<InjectedRun> {
+  if (injection.how === 'command') return failingCommand(node, injection.point, () => swept([]));
   await node.run(['rm', '-f', log]);
-  const tracer = ['strace', ...follow(blow.point), '-qq', '-e', 'signal=none', '-y', '-s', '400', '-o', log];
-  const { syscall, ordinal } = blow.point;
-  const inject = (what: string) => [
+  const tracer = ['strace', ...follow(injection.point), '-qq', '-e', 'signal=none', '-y', '-s', '400', '-o', log];
+  const { syscall, ordinal } = injection.point;
+  const straceCommand = (what: string) => [
     ...tracer,
     '-e',
     `trace=${syscall}`,
     '-e',
     `inject=${syscall}:${what}:when=${ordinal}`,
   ];
-  if (blow.how === 'error') {
-    const outcome = await swept(inject(`error=${blow.error}`));
+  if (injection.how === 'error') {
+    const outcome = await swept(straceCommand(`error=${injection.error}`));
     return { reached: (await node.readFile(log)).includes('(INJECTED)'), outcome };
   }
-  const { side, afterMs, victim } = blow;
+  const { side, afterMs, victim } = injection;
   const words = ['python3', driver, log, syscall, String(ordinal), side, String(Math.round(afterMs)), victim];
-  const outcome = await swept([...words, ...inject(`delay_${side}=${hold}`)]);
-  const reached = outcome.code === codeWhenStruck;
+  const outcome = await swept([...words, ...straceCommand(`delay_${side}=${hold}`)]);
+  const reached = outcome.code === codeWhenKilled;
   return { reached, outcome: reached ? undefined : outcome };
 }
 

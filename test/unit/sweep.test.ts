@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { pointsOf } from '../sweep/points';
-import { strikeWithRetries } from '../sweep/retry';
-import { strikeName, strikesAt, whole } from '../sweep/strikes';
+import { injectWithRetries } from '../sweep/retry';
+import { injectionName, injectionsAt, whole } from '../sweep/strikes';
 import { parseTrace } from '../sweep/trace';
 
 /** A short action as strace shows it: 7 is the action, 8 a thread of it, 9 a command, 10 and 11 a child that works on storage. */
@@ -58,7 +58,7 @@ test("a trace's injection points are the action's changes, its commands, and its
 });
 
 test('a kill sweep injects before each change, and before, during and after each command', (t) => {
-  t.strictSame(strikesAt(points, 'kill', whole, new Set()).map(strikeName), [
+  t.strictSame(injectionsAt(points, 'kill', whole, new Set()).map(injectionName), [
     'group killed before openat 2, openat /run/x/.db.PID',
     'process killed before write 1, write /run/x/.db.PID',
     'process killed before unlink 2, unlink /run/x/there',
@@ -77,7 +77,7 @@ test('a kill sweep injects before each change, and before, during and after each
 });
 
 test('a failure sweep fails each change and sync, and makes each command fail or not start', (t) => {
-  t.strictSame(strikesAt(points, 'fail', whole, new Set()).map(strikeName), [
+  t.strictSame(injectionsAt(points, 'fail', whole, new Set()).map(injectionName), [
     'ENOSPC at openat 2, openat /run/x/.db.PID',
     'ENOSPC at write 1, write /run/x/.db.PID',
     'EIO at fsync 1, fsync /run/x/.db.PID',
@@ -93,10 +93,10 @@ test('a failure sweep fails each change and sync, and makes each command fail or
 test('a bounded sweep injects once per point, skips points already covered, and respects its limit', (t) => {
   const each = { points: 'each', restartEvery: 1 } as const;
   const twice = [...points, ...points];
-  const injections = strikesAt(twice, 'kill', each, new Set(['unlink unlink /run/x/there']));
+  const injections = injectionsAt(twice, 'kill', each, new Set(['unlink unlink /run/x/there']));
   t.equal(injections.length, 6);
-  t.strictSame(injections, strikesAt(points, 'kill', each, new Set(['unlink unlink /run/x/there'])));
-  const few = strikesAt(points, 'kill', { ...each, atMost: 3 }, new Set()).map(strikeName);
+  t.strictSame(injections, injectionsAt(points, 'kill', each, new Set(['unlink unlink /run/x/there'])));
+  const few = injectionsAt(points, 'kill', { ...each, atMost: 3 }, new Set()).map(injectionName);
   t.equal(few.length, 3);
   t.match(few[2], /exit_group|unlink/, 'the selection reaches the end of the trace');
   t.end();
@@ -104,9 +104,9 @@ test('a bounded sweep injects once per point, skips points already covered, and 
 
 test('the parts of a sweep cover every injection exactly once', (t) => {
   const all = { points: 'all', restartEvery: 1 } as const;
-  const complete = strikesAt(points, 'kill', all, new Set()).map(strikeName);
+  const complete = injectionsAt(points, 'kill', all, new Set()).map(injectionName);
   const parts = [1, 2, 3].map((number) =>
-    strikesAt(points, 'kill', { ...all, part: { number, of: 3 } }, new Set()).map(strikeName),
+    injectionsAt(points, 'kill', { ...all, part: { number, of: 3 } }, new Set()).map(injectionName),
   );
   t.ok(parts.every((part) => part.length >= Math.floor(complete.length / 3)));
   t.strictSame(parts.flat().sort(), complete.sort());
@@ -114,9 +114,9 @@ test('the parts of a sweep cover every injection exactly once', (t) => {
 });
 
 test('a pattern restricts the sweep to matching points', (t) => {
-  const chosen = strikesAt(points, 'kill', { ...whole, matching: /unlink/ }, new Set());
+  const chosen = injectionsAt(points, 'kill', { ...whole, matching: /unlink/ }, new Set());
   t.ok(chosen.length > 0);
-  t.ok(chosen.every((injection) => strikeName(injection).includes('unlink')));
+  t.ok(chosen.every((injection) => injectionName(injection).includes('unlink')));
   t.end();
 });
 
@@ -134,12 +134,12 @@ test('the polls of a slow start are not injection points and do not shift ordina
 });
 
 test('a missed point is looked up in a new recording, and left out only if that lacks the call', async (t) => {
-  const [injection] = strikesAt(points, 'kill', { ...whole, matching: /unlink 2, unlink \/run/ }, new Set());
+  const [injection] = injectionsAt(points, 'kill', { ...whole, matching: /unlink 2, unlink \/run/ }, new Set());
   const retry = (again: typeof points) =>
-    strikeWithRetries(
+    injectWithRetries(
       {
         record: async () => again,
-        strike: async ({ point }) => ({ reached: point.ordinal === 1, outcome: undefined }),
+        inject: async ({ point }) => ({ reached: point.ordinal === 1, outcome: undefined }),
       },
       points,
       injection,

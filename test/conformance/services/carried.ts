@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { keysPicture } from '../../cluster/picture';
+import { keysSnapshot } from '../../cluster/picture';
 import { waitUntil } from '../../lab/processes';
 import { type AgentNode, sharedDirectory, succeeds } from '../agent-node';
 import { fault } from '../faults';
@@ -104,9 +104,9 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const key = () => node.readFile('/root/.ssh/id_rsa');
   // Here xCAT was configured, so this node's key is the one that compute nodes let in.
-  const before = await keysPicture(node);
+  const before = await keysSnapshot(node);
   succeeds(t, await act(agents, 'start'));
-  t.equal(await keysPicture(node), before, 'an authorized key is not changed');
+  t.equal(await keysSnapshot(node), before, 'an authorized key is not changed');
   t.match(
     await node.run(['stat', '-c', '%a %U', `${luggage}/root-keys.json`]),
     '600 root',
@@ -126,7 +126,7 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['mv', '/root/.ssh', '/root/ssh-of-mn1']);
   await node.run(['install', '-d', '-m', '700', '/root/.ssh']);
   await node.run(['ssh-keygen', '-q', '-t', 'rsa', '-N', '', '-C', 'other', '-f', '/root/.ssh/id_rsa']);
-  const others = await keysPicture(node);
+  const others = await keysSnapshot(node);
   for (const end of ['stop', 'kill', 'power cut']) {
     succeeds(t, await act(agents, 'start', never), 'a start on the other node');
     t.equal(await key(), ofRole, "the management node's key is there");
@@ -140,7 +140,7 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
       await startBelow(t, agents);
     }
     succeeds(t, await act(agents, 'stop'));
-    t.equal(await keysPicture(node), others, `${end}: the other node's own key is back, the very same file`);
+    t.equal(await keysSnapshot(node), others, `${end}: the other node's own key is back, the very same file`);
   }
   await node.run(['mount', '-t', 'tmpfs', '-o', 'size=8k', 'full', '/var/lib/xcatha']);
   await node.exec(['dd', 'if=/dev/zero', 'of=/var/lib/xcatha/filler', 'bs=1k']);
@@ -149,10 +149,10 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   const lacking = await agents.monitor('xcat-services', {}, 0);
   fault(t, lacking, { ...full, action: 'monitor', code: 190, id: 'luggage-lost' });
   t.match(lacking.reason, /root's ssh key: ENOSPC.*; names in \/etc\/hosts: ENOSPC/);
-  t.equal(await keysPicture(node), others, 'the own key stays');
+  t.equal(await keysSnapshot(node), others, 'the own key stays');
   await node.run(['umount', '/var/lib/xcatha']);
   succeeds(t, await act(agents, 'stop'));
-  t.equal(await keysPicture(node), others);
+  t.equal(await keysSnapshot(node), others);
   const log = await node.run(['journalctl', '--no-pager', '-o', 'cat']);
   t.notMatch(log, ofRole.split('\n')[3] ?? 'no key', 'no log has it');
   await node.run(['sh', '-c', 'rm -r /root/.ssh && mv /root/ssh-of-mn1 /root/.ssh && mv /root/first/* /root/.ssh']);

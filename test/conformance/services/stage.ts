@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { keysPicture, namesPicture } from '../../cluster/picture';
+import { keysSnapshot, namesSnapshot } from '../../cluster/picture';
 import type { LabNode } from '../../lab';
 import { waitFor } from '../../lab/processes';
 import {
@@ -51,17 +51,17 @@ export function testServices(labName: string, cases: Cases): void {
 
 /** Starts the preceding members, runs the cases and stops the members. Asserts that the local files are unchanged. */
 async function onStage(t: Test, agents: AgentNode, play: () => Promise<void>): Promise<void> {
-  const before = await ownPicture(agents.node);
+  const before = await ownSnapshot(agents.node);
   await startBelow(t, agents);
   await play();
   await stopBelow(t, agents);
-  t.equal(await ownPicture(agents.node), before, "the node's own names and keys are as before, byte for byte");
+  t.equal(await ownSnapshot(agents.node), before, "the node's own names and keys are as before, byte for byte");
 }
 
 /** Runs a case, stops the services, and asserts that nothing is left. */
 async function perform(t: Test, agents: AgentNode, run: Cases[string]): Promise<void> {
-  const asManagementNode = await namesPicture(agents.node);
-  const keys = await keysPicture(agents.node);
+  const asManagementNode = await namesSnapshot(agents.node);
+  const keys = await keysSnapshot(agents.node);
   await run?.(t, agents).catch(async (error: unknown) => {
     t.error(error);
     // An aborted case must not fail the next one.
@@ -70,12 +70,12 @@ async function perform(t: Test, agents: AgentNode, run: Cases[string]): Promise<
   succeeds(t, await act(agents, 'stop'), 'stop');
   ends(t, await act(agents, 'monitor'), 7, undefined, 'probe');
   t.strictSame(await running(agents.node), [], 'none of the services is left');
-  t.equal(await namesPicture(agents.node), asManagementNode, 'the name files are as before its start');
-  t.equal(await keysPicture(agents.node), keys, "so are root's keys");
+  t.equal(await namesSnapshot(agents.node), asManagementNode, 'the name files are as before its start');
+  t.equal(await keysSnapshot(agents.node), keys, "so are root's keys");
 }
 
-async function ownPicture(node: LabNode): Promise<string> {
-  return `${await namesPicture(node)}\n${await keysPicture(node)}`;
+async function ownSnapshot(node: LabNode): Promise<string> {
+  return `${await namesSnapshot(node)}\n${await keysSnapshot(node)}`;
 }
 
 export async function startBelow(t: Test, agents: AgentNode): Promise<void> {

@@ -5,7 +5,7 @@ import { ends, type Parameters, succeeds } from '../agent-node';
 import {
   agent,
   data,
-  localPicture,
+  localSnapshot,
   mountData,
   mounted,
   owner,
@@ -21,7 +21,7 @@ import {
 export async function startAndStop(t: Test, { agents, node }: Scene): Promise<void> {
   ends(t, await agents.call(agent, 'monitor', data), 7, undefined, 'probe');
   succeeds(t, await agents.call(agent, 'stop', data), 'stop with nothing started');
-  const local = await localPicture(node);
+  const local = await localSnapshot(node);
   for (const attach of ways) {
     const parameters = { ...data, attach };
     for (const turn of ['start', 'start again']) {
@@ -44,7 +44,7 @@ export async function startAndStop(t: Test, { agents, node }: Scene): Promise<vo
     t.strictSame((await node.run(['ls', '-A', `${mounted}/.xcatha`])).match(/\.(probe|new)\S*/), null);
     for (const turn of ['stop', 'stop again']) {
       succeeds(t, await agents.call(agent, 'stop', parameters), `${attach}: ${turn}`);
-      t.equal(await localPicture(node), local, 'the originals are back');
+      t.equal(await localSnapshot(node), local, 'the originals are back');
       ends(t, await agents.call(agent, 'monitor', parameters), 7, undefined, 'probe');
     }
     t.match(JSON.parse(await node.readFile(owner)), { node: 'mn1', state: 'released' });
@@ -52,9 +52,9 @@ export async function startAndStop(t: Test, { agents, node }: Scene): Promise<vo
 }
 
 export async function bindLeavesDisk(t: Test, { agents, node }: Scene): Promise<void> {
-  const before = await localPicture(node);
+  const before = await localSnapshot(node);
   succeeds(t, await agents.call(agent, 'start', { ...data, attach: 'bind' }));
-  t.equal(await localPicture(node), before);
+  t.equal(await localSnapshot(node), before);
   t.equal((await node.exec(['test', '/etc/xcat', '-ef', `${mounted}/etc/xcat`])).code, 0);
   succeeds(t, await agents.call(agent, 'stop', { ...data, attach: 'bind' }));
 }
@@ -119,11 +119,11 @@ export async function twoSets(t: Test, { agents, node }: Scene): Promise<void> {
 export async function allOrNone(t: Test, { agents, node }: Scene): Promise<void> {
   // No directory can be made there, and it is the last one.
   await node.run(['mkdir', '-p', `${mounted}/proc/xcat`]);
-  const before = await localPicture(node);
+  const before = await localSnapshot(node);
   for (const attach of ways) {
     const parameters = { ...data, attach, links: '/install /etc/xcat /proc/xcat' };
     ends(t, await agents.call(agent, 'start', parameters), 1, 'unexpected', attach);
-    t.equal(await localPicture(node), before, 'nothing is attached');
+    t.equal(await localSnapshot(node), before, 'nothing is attached');
     t.equal((await node.exec(['test', '/etc/xcat', '-ef', `${mounted}/etc/xcat`])).code, 1);
     succeeds(t, await agents.call(agent, 'stop', parameters));
   }

@@ -1,4 +1,4 @@
-import { treePicture } from '../../cluster/picture';
+import { treeSnapshot } from '../../cluster/picture';
 import type { LabNode } from '../../lab';
 import { type AgentNode, type Parameters, type Runtime, sharedDirectory } from '../agent-node';
 
@@ -31,18 +31,18 @@ export async function unmountData(node: LabNode): Promise<void> {
 }
 
 /** xCAT's paths on the local disk itself, below whatever is mounted there now. */
-export async function localPicture(node: LabNode): Promise<string> {
+export async function localSnapshot(node: LabNode): Promise<string> {
   const disk = '/run/local-disk';
   await node.run(['mkdir', '-p', disk]);
   await node.run(['mount', '--bind', '/', disk]);
   await node.run(['mount', '--make-private', disk]);
   const top = await node.run(['find', disk, `${disk}/root`, `${disk}/etc`, '-maxdepth', '1', '-path', '*xcat*']);
-  const picture = await treePicture(
+  const snapshot = await treeSnapshot(
     node,
     paths.map((path) => `${disk}${path}`),
   );
   await node.run(['umount', disk]);
-  return `${top}${picture}`;
+  return `${top}${snapshot}`;
 }
 
 export async function storageChildren(node: LabNode): Promise<number> {

@@ -14,7 +14,7 @@ test('the time to service counts from the end of a fault, not from the end of th
     weight: 0,
     may: [],
     leavesOneWell: false,
-    strike: async () => ({ what: 'both', mend: until(10), tidy: until(50) }),
+    inject: async () => ({ what: 'both', mend: until(10), tidy: until(50) }),
   };
   const node = { hasPower: () => true };
   const scene = { active: node, standby: node } as Scene;
