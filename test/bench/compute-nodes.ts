@@ -3,13 +3,10 @@ import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 import type { KnownName } from './watch';
 
-/** For 5 s after it has read all nodes, xcatd answers from memory, and tabrestore does not tell it that they are others now (ms). */
+/** xcatd caches the node list for 5 s, and tabrestore does not invalidate that cache (ms). */
 export const memoryMs = 6000;
 
-/**
- * Gives xCAT that many compute nodes, n1 and so on, in place of all that it had, and lets xCAT's own commands tell DNS and DHCP
- * of them. Returns the last one, as a client should find it.
- */
+/** Replaces xCAT's compute nodes with n1, n2 and so on, and adds them to DNS and DHCP. Returns the last one's name and address. */
 export async function defineComputeNodes(site: Site, active: LabNode, count: number): Promise<KnownName> {
   const numbers = Array.from({ length: count }, (_, index) => index + 1);
   const address = (number: number) => `10.89.${number >> 8}.${number & 255}`;

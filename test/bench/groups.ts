@@ -78,7 +78,7 @@ export async function switchGroups(site: Site, from: Side, stockUnits?: readonly
   await waitUntil(isStopped, limit, `all resources of ${from} are stopped`);
   if (from === 'ours') {
     for (const each of site.lab.nodes) await placeConfiguration(each);
-    // Only now: the cluster takes an address, or a service, that it finds running for this group's.
+    // Registered only now, because a probe would attribute the other group's running address and services to this one.
     await site.lab.cluster.load(stockConfiguration(site, stockUnits));
   }
   const to = from === 'ours' ? 'stock' : 'ours';
@@ -86,7 +86,7 @@ export async function switchGroups(site: Site, from: Side, stockUnits?: readonly
   await whereStarted(site, to);
 }
 
-/** Waits until all resources of a group are started on one node (on that node, if told) and returns it. */
+/** Waits until all resources of a group are started on one node, or on the given one, and returns the node. */
 export async function whereStarted(site: Site, side: Side, node?: LabNode): Promise<LabNode> {
   let on: string[] = [];
   const isStarted = async () => {

@@ -31,7 +31,7 @@ const chronyd = { binfile: '/usr/sbin/chronyd', pidfile: '/run/chrony/chronyd.pi
 
 const resourceDirectory = '/usr/lib/ocf/resource.d';
 
-/** The stock agent for each database server, as it has to be told on Debian; there is none for a database without a server. */
+/** The stock agent for each database server, with its parameters on Debian. SQLite has none. */
 const stockDatabases: Readonly<
   Record<Engine['name'], { readonly agent: string; readonly parameters: Record<string, string> } | undefined>
 > = {

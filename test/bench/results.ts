@@ -67,7 +67,7 @@ export function planSeries([fewest = 1, ...more]: readonly number[]): Series[] {
   ];
 }
 
-/** One figure of each matching takeover; with the tuning and the lab's token unless told. */
+/** One figure of each matching takeover, by default with the tuning and the lab's token timeout. */
 export function figures(
   takeovers: readonly Takeover[],
   wanted: Pick<Takeover, 'side' | 'event' | 'nodes'> & Partial<Series>,

@@ -1,4 +1,4 @@
-// What is set for a program of the tests by variables, as make hands them on.
+// Parses the settings that make passes as environment variables.
 
 /** A setting that is a number from 1. @throws Error for any other. */
 export function natural(setting: string, value: string): number {

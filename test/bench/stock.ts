@@ -11,7 +11,7 @@ export const stockGroup = 'g-stock';
 /** Puts a node's own directory aside while a link to the shared one stands in its place. */
 const backupSuffix = '.stock';
 
-/** What DNS and DHCP work with; a site with stock agents keeps it alike on both nodes, by hand. */
+/** The files of DNS and DHCP, which a site with stock agents synchronises by hand. */
 const configuration = ['/etc/bind', '/var/lib/bind', '/etc/dhcp', '/var/lib/dhcp', '/etc/default/isc-dhcp-server'];
 const archive = '/shared/stock-configuration.tar';
 
@@ -65,12 +65,12 @@ function nvpairs(element: string, id: string, values: Readonly<Record<string, st
   return `<${element} id="${id}">${pairs.join('')}</${element}>`;
 }
 
-/** Keeps what DNS and DHCP work with on the management node now. */
+/** Saves the active node's DNS and DHCP files. */
 export async function keepConfiguration(active: LabNode): Promise<void> {
   await active.run(['tar', '--create', `--file=${archive}`, ...configuration]);
 }
 
-/** Puts that on a node. */
+/** Installs the saved files on a node. */
 export async function placeConfiguration(node: LabNode): Promise<void> {
   await node.run(['tar', '--extract', '--recursive-unlink', '--directory=/', `--file=${archive}`]);
 }

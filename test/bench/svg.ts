@@ -1,6 +1,6 @@
 // What the plots have in common.
 
-/** On a ground of its own a plot can be read on any page; it is dark where the reader's system is. */
+/** A plot has its own background, so it is readable on any page. It follows the reader's dark mode. */
 export const style = `
   svg { font: 12px system-ui, sans-serif }
   text { fill: #24292f } .ground { fill: #ffffff } .grid { stroke: #d8dee4 }
@@ -18,7 +18,7 @@ export function gridStep(highest: number): number {
   return [1, 2, 5, 10, 20, 50, 100, 200].find((step) => highest / step <= 5) ?? 500;
 }
 
-/** Words at a place; `look` is a class of the style. */
+/** A text element. `look` is a CSS class. */
 export function text(x: number, y: number, words: string, look = ''): string {
   return `<text x="${round(x)}" y="${round(y)}"${look && ` class="${look}"`}>${words}</text>`;
 }

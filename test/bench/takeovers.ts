@@ -78,10 +78,7 @@ export async function takeOver(
   return { started, dns: watch.without('dns', begin), xcat: watch.without('xcat', begin) };
 }
 
-/**
- * When the last resource of a group had started (ms since 1970), by the cluster's own log: each question meanwhile costs the nodes time
- * that a takeover needs.
- */
+/** When the last resource of a group started (ms since 1970). Read from the log, because polling would slow down the takeover. */
 async function lastStart(node: LabNode, side: Side, since: number): Promise<number> {
   const log = await node.readFile('/var/log/pacemaker/pacemaker.log');
   const result = `Result of start operation for ${groups[side].prefix}`;

@@ -3,7 +3,7 @@ import { waitUntil } from '../lab/processes';
 
 export type Service = 'dns' | 'xcat';
 
-/** One question of the client: when it asked (ms since 1970), and whether it was told what it needs. */
+/** One query: when it was sent (ms since 1970), and whether it got the right answer. */
 export interface Look {
   readonly service: Service;
   readonly at: number;
@@ -16,7 +16,7 @@ export interface KnownName {
   readonly address: string;
 }
 
-/** Asks for a name and for xCAT again and again, as a client on the network outside of the nodes, and keeps what it is told. */
+/** Polls DNS and xCAT from outside the cluster, and records the results. */
 export class Watch {
   readonly #looks: Look[] = [];
   readonly #timers: NodeJS.Timeout[] = [];
@@ -28,7 +28,7 @@ export class Watch {
     const watch = new Watch();
     const knows = async () => (await client.resolve(name, 500)).split('\n').includes(address);
     watch.#ask('dns', knows);
-    // Each request costs xcatd a process, which works on after its answer; while nobody is there, a question costs nothing.
+    // xcatd forks for each request, and the child outlasts its answer. During an outage, queries cost nothing.
     watch.#ask('xcat', () => client.xcatAnswers(400), { ms: 250, factor: 4 });
     return watch;
   }
@@ -39,7 +39,7 @@ export class Watch {
     const look = async () => {
       const at = Date.now();
       if (at < restsUntil) return;
-      // Nobody may be there any more who could answer: the next question does not wait for that.
+      // The server may be gone, so the next query does not wait for this one's timeout.
       restsUntil = at + 4 * rest.ms;
       const answered = await ask();
       const took = Date.now() - at;
@@ -54,7 +54,7 @@ export class Watch {
     for (const service of ['dns', 'xcat'] as const) this.#looks.push({ service, at, answered: false });
   }
 
-  /** Waits until both services have answered each question of three seconds: xCAT is asked less often the longer its answers take. */
+  /** Waits until both services have answered all queries for three seconds. xCAT is queried less often when it is slow. */
   async served(timeoutMs: number): Promise<void> {
     const answers = (service: Service) => {
       const lately = this.#looks.filter((look) => look.service === service && look.at > Date.now() - 3000);

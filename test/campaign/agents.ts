@@ -3,8 +3,8 @@ import type { LabNode } from '../lab';
 import { argumentsOf, childrenOf, identify, isAlive, kill, type ProcessId } from '../lab/processes';
 
 /**
- * Waits until the cluster runs an action of one of our agents on a node, then for `first`, and kills the agent, or the first one after
- * that which lives so long. Returns what it has killed; where there was nothing within 15 s, it says so.
+ * Waits for an agent action on a node and then for `first`, and kills that agent or the next one that runs long enough. Returns a
+ * description of what was killed, or says that no agent ran within 15 s.
  */
 export async function killAgent(
   node: LabNode,
@@ -33,7 +33,7 @@ export async function killAgent(
   return `no ${actions.join(' or ')}`;
 }
 
-/** A child of the executor is an agent as soon as it has become that program. */
+/** Identifies a child of the executor as an agent, once it has executed the agent's program. */
 function agentOf(pid: number): { id: ProcessId; name: string; action: string } | undefined {
   const [path = '', action = ''] = argumentsOf(pid);
   const [, name] = /\/resource\.d\/xcat\/(.+)$/.exec(path) ?? [];

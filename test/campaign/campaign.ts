@@ -13,10 +13,10 @@ import { Random } from './random';
 import { failures, repair, waitForRecovery } from './recovery';
 import type { Result } from './results';
 
-/** What a site has to be for a campaign: its fencing as the set-up registers it, and corosync on a network of its own. */
+/** A campaign needs the fencing that the set-up registers, and a separate network for corosync. */
 export const siteChoices = { fencedBy: 'setup', clusterNetwork: true } as const satisfies SiteChoices;
 
-/** What came of a fault, and what the cluster wrote about it. */
+/** The result of a fault, with the cluster's log. */
 export interface Outcome {
   readonly result: Result;
   readonly log: string;
@@ -30,12 +30,12 @@ const corosyncRestart = {
   text: '[Service]\nRestart=on-failure\n',
 };
 
-/** From an answer to the client's next write; a campaign runs for hours, beside others. */
+/** The pause between the client's writes, which keeps the load of a long campaign low. */
 const writerPauseMs = 1000;
-/** xCAT serves while its writes are acknowledged, the last one not longer ago than that (ms). */
+/** xCAT counts as down if no write was acknowledged for this long (ms). */
 const silenceMs = 4000;
 
-/** Random faults, one after another, on a site whose management node runs; from outside, all the time, the invariants. */
+/** Injects random faults into a running pair, one at a time, while monitoring the invariants from outside. */
 export class Campaign {
   /** Each conflict and each lost write is reported once, with the first fault after which it is seen. */
   #reportedConflicts = 0;
@@ -45,12 +45,12 @@ export class Campaign {
     private readonly site: Site,
     private readonly observer: Observer,
     private readonly writer: Writer,
-    /** The observer's, with xCAT serving only where it also writes. */
+    /** The observer's samples, in which xCAT counts as up only if writes succeed too. */
     private readonly sights: readonly Sight[],
     private readonly log: ClusterLog,
   ) {}
 
-  /** Begins to watch the site. */
+  /** Starts monitoring the site. */
   static async begin(site: Site): Promise<Campaign> {
     for (const node of site.lab.nodes) {
       await node.writeFile(corosyncRestart.path, corosyncRestart.text);
@@ -65,7 +65,7 @@ export class Campaign {
     return new Campaign(site, observer, writer, sights, new ClusterLog(site.lab.nodes));
   }
 
-  /** Ends the watch; the site stays. */
+  /** Stops monitoring. The site keeps running. */
   async end(): Promise<void> {
     await Promise.all([this.observer.end(), this.writer.end()]);
   }
@@ -120,7 +120,7 @@ export class Campaign {
     return news;
   }
 
-  /** What the cluster did since then that not every fault calls for. */
+  /** The cluster's reactions that only some faults justify. */
   private async consequences(
     { site, active }: Scene,
     since: number,
@@ -136,7 +136,7 @@ export class Campaign {
   }
 }
 
-/** The machine's processor time since its boot, ms: what nobody wanted, and all. */
+/** The machine's idle and total CPU time since boot (ms). */
 function processorTime(): { readonly idle: number; readonly all: number } {
   const times = cpus().map((cpu) => cpu.times);
   const sum = (numbers: readonly number[]) => numbers.reduce((one, other) => one + other, 0);

@@ -2,7 +2,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LabNode } from '../lab';
 
-/** A cluster's own log on all of its nodes, read from their disks: it tells what they did also when they have no power any more. */
+/** Pacemaker's log on all nodes. It is read from their disks, so it is also available while a node is off. */
 export class ClusterLog {
   readonly #read = new Map<string, number>();
 
@@ -10,7 +10,7 @@ export class ClusterLog {
     this.news();
   }
 
-  /** What was written since it was last asked. */
+  /** The text that was logged since the last call. */
   news(): string {
     const pieces = this.nodes.map((node) => {
       const file = openSync(join(node.root, 'var/log/pacemaker/pacemaker.log'), 'r');
@@ -28,7 +28,7 @@ export class ClusterLog {
   }
 }
 
-/** The failed stops that a piece of the log tells of. */
+/** The failed stops in a log excerpt. */
 export function failedStopsIn(log: string): string[] {
   const lines = log.matchAll(/Result of stop operation for (\S+ on \S+): (?!ok\b)([^|\n]*)/g);
   return [...lines].map(([, what, how = '']) => `${what}: ${how.trim()}`);

@@ -2,10 +2,10 @@ import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 import type { Random } from './random';
 
-/** What a fault may bring about without harm to an invariant. */
+/** A reaction of the cluster that some faults justify. */
 export type Consequence = 'a move' | 'fencing' | 'a failed stop';
 
-/** The site as a fault finds it. */
+/** The state of the site before a fault. */
 export interface Scene {
   readonly site: Site;
   /** The management node, and the other one. */
@@ -13,11 +13,11 @@ export interface Scene {
   readonly standby: LabNode;
 }
 
-/** A fault that has struck. */
+/** A fault that has been injected. */
 export interface InjectedFault {
-  /** Where, and with what, for the report. */
+  /** The affected nodes and other details, for the report. */
   readonly what: string;
-  /** Lasts as long as the fault does, and takes away what keeps the cluster from mending the rest. Nothing to do when absent. */
+  /** Waits for the fault's duration, then removes its cause. Absent if the cluster can recover without that. */
   readonly mend?: (() => Promise<void>) | undefined;
   /** What the administrator does meanwhile. Service does not depend on it, so the clock does not wait for it. */
   readonly tidy?: (() => Promise<void>) | undefined;
@@ -26,18 +26,18 @@ export interface InjectedFault {
 /** One kind of fault. */
 export interface Kind {
   readonly name: string;
-  /** How often it is drawn, beside the others. */
+  /** Its relative frequency. */
   readonly weight: number;
-  /** What it calls for. */
+  /** The reactions that it justifies. */
   readonly may: readonly Consequence[];
-  /** Whether a node could serve all the while; else service is possible from when the fault is mended. */
+  /** Whether one node can serve throughout. Otherwise service is possible only once the fault has ended. */
   readonly leavesOneWell: boolean;
   /** Whether an administrator asks for a move as a part of it. */
   readonly requestsMove?: boolean;
   inject(scene: Scene, random: Random): Promise<InjectedFault>;
 }
 
-/** Lets a fault strike and waits until it is over. Tells from when on, by the clock `now`, the fault itself keeps nobody from serving. */
+/** Injects a fault and waits for its end. Returns the time, by the clock `now`, from which service was possible. */
 export async function inflict(
   kind: Kind,
   scene: Scene,

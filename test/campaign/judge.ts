@@ -11,7 +11,7 @@ export interface Violation {
   readonly detail: string;
 }
 
-/** What was seen from a fault until all was well again, or until nobody waited any longer. Moments are the observer's. */
+/** The observations from a fault until the recovery or the timeout. Times are by the observer's clock. */
 export interface Course {
   readonly sights: readonly Sight[];
   readonly conflicts: readonly Conflict[];
@@ -19,20 +19,20 @@ export interface Course {
   readonly possibleAt: number;
   /** Acknowledged writes that were not there; undefined if xCAT's tables could not be read. */
   readonly lost: readonly number[] | undefined;
-  /** What happened that only some faults call for, each with its particulars. */
+  /** The cluster's reactions that only some faults justify, with details. */
   readonly consequences: readonly (readonly [Consequence, string])[];
-  /** What the fault calls for. */
+  /** The reactions that the fault justifies. */
   readonly may: readonly Consequence[];
   /** What was still wrong when the campaign stopped waiting and repaired the pair. */
   readonly problem: string | undefined;
 }
 
-/** Service that is gone again sooner than this had not come back (ms). */
+/** Service must last this long to count as restored (ms). */
 const lastingMs = 15_000;
 
 /**
- * The seconds that a client is without service from where it is possible again; undefined when it has not come back. What is lost later, as
- * by a move that waits for a node to be free, is added. One look without an answer between two with one is a busy machine.
+ * The seconds without service after service became possible, or undefined if it did not return. Later outages, such as that of a delayed
+ * move, are added. A single failed sample is attributed to load and ignored.
  */
 export function secondsToService({ sights, possibleAt }: Pick<Course, 'sights' | 'possibleAt'>): number | undefined {
   const fails = (sight: Sight | undefined) => sight !== undefined && !(sight.dns && sight.xcat);

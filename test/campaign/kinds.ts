@@ -18,7 +18,7 @@ const plannedMove: Kind = {
   inject: beginMove,
 };
 
-/** All that can happen to a pair of hosts, one thing at a time. */
+/** All single faults. */
 export const kinds: readonly Kind[] = [
   {
     name: 'power cut: active node',
@@ -174,8 +174,8 @@ function pickBut(unwanted: Kind | undefined, random: Random): Kind {
 }
 
 /**
- * Several faults as one, with a pause from each to the next (ms). What one of them has taken away the next one cannot strike. Two may strike
- * both nodes; a move strikes none.
+ * Combines faults, with a pause between them (ms). A later one may find its target already gone. Two faults may affect both nodes; a move
+ * affects neither.
  */
 function together(name: string, parts: readonly Kind[], pauseMs: number): Kind {
   return {
@@ -223,14 +223,14 @@ async function pullCables(
 
 async function hangStorage(site: Site, nodes: readonly LabNode[], random: Random): Promise<InjectedFault> {
   const seconds = random.between(5, 40);
-  // Who has lost power by another fault has no storage that could hang: then it hangs on the other one.
+  // Another fault may have cut a node's power. The storage then hangs only on the other node.
   const attempts = await Promise.allSettled(
     nodes.map(async (node) => ({ node, storage: await DeadStorage.at(node, site.directory) })),
   );
   const hung = attempts.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   if (hung.length === 0) throw new Error('no node has power');
   return lasting(seconds, namesOf(hung.map(({ node }) => node)), async () => {
-    // Who was fenced for it has no such storage any more.
+    // A fenced node no longer has the hung mount.
     await Promise.all(hung.map(({ node, storage }) => node.hasPower() && storage.end().catch(() => undefined)));
   });
 }

@@ -2,7 +2,7 @@ import { gridStep, round, style, text } from '../bench/svg';
 import { targetSeconds } from './judge';
 import { byKind, type Result } from './results';
 
-/** In pixels: where the drawing area stands, how wide it is, and how high a kind of fault. */
+/** The position and width of the drawing area, and the height of a row, in pixels. */
 const area = { left: 350, top: 60, width: 400, row: 22 };
 
 /** A dot for each fault by its seconds to service, a line for each kind; orange where an invariant broke. `caption` is the first line. */
@@ -20,7 +20,7 @@ export function plot(results: readonly Result[], caption: string): string {
   );
   const rows = kinds.map(([kind, some], index) => {
     const middle = (index + 0.5) * area.row;
-    // What never came back stands at the right edge.
+    // Faults without a recovery are drawn at the right edge.
     const dots = some.map(({ seconds, broken }) => {
       const look = broken.length === 0 ? 'ours' : 'stock';
       return `<circle class="${look}" fill-opacity="0.4" cx="${round(across(seconds ?? end))}" cy="${middle}" r="3"/>`;

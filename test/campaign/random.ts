@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 
-/** Chance that can be repeated: the same seed gives the same numbers, in the same order. */
+/** A seeded random number generator. */
 export class Random {
   #drawn = 0;
 
   constructor(private readonly seed: string) {}
 
-  /** The next number, from 0 up to, but never, 1. */
+  /** The next number in [0, 1). */
   next(): number {
     const digest = createHash('sha256')
       .update(`${this.seed} ${this.#drawn++}`)
@@ -19,7 +19,7 @@ export class Random {
     return lowest + Math.floor(this.next() * (highest - lowest + 1));
   }
 
-  /** One of several, each as often as its weight says beside the others'. @throws Error when there is none. */
+  /** Picks an item with a probability proportional to its weight. Throws if there are no items. */
   pick<Item>(items: readonly Item[], weight: (item: Item) => number = () => 1): Item {
     let left = this.next() * items.reduce((sum, item) => sum + weight(item), 0);
     const found = items.find((item) => {

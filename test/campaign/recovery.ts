@@ -79,8 +79,8 @@ async function boot(nodes: readonly LabNode[]): Promise<void> {
 }
 
 /**
- * The first thing that is not as it should be, the cheapest question first. A console server that fails is none: the cluster says
- * "degraded", and the next start brings it back.
+ * The first problem, with the cheapest checks first. A failed console server does not count: the resource is only degraded, and its next
+ * start recovers it.
  */
 async function findProblem(site: Site, client: Client, off: readonly LabNode[]): Promise<string | undefined> {
   const { lab, names, engine } = site;
@@ -113,7 +113,7 @@ function isMember(id: string): boolean {
   return members.some((member) => member === id);
 }
 
-/** What an administrator would be told: the cluster's list of what has failed, in one line. */
+/** The cluster's failed actions, in one line. */
 export async function failures(site: Site): Promise<string> {
   const node = site.lab.nodes.find((candidate) => candidate.hasPower());
   const text = (await node?.exec(['crm_mon', '-1', '--inactive']).catch(() => undefined))?.stdout ?? '';

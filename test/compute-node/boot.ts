@@ -15,7 +15,7 @@ export interface BootOrder {
   readonly afterMs?: number;
   /** How long it works by itself each time that it starts the boot loader, the kernel and the root image. */
   readonly pauseMs?: number;
-  /** When scripts that would retry without end are given up; two minutes unless told. */
+  /** The limit for scripts that would retry forever, two minutes by default. */
   readonly limitMs?: number;
 }
 

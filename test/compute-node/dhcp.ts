@@ -16,7 +16,7 @@ export interface Lease {
   readonly domain: string;
 }
 
-/** Who asks, and how patiently. */
+/** A DHCP client's identity and timeouts. */
 export interface DhcpClient {
   readonly mac: string;
   /** Of firmware; an operating system sends none. */

@@ -85,7 +85,7 @@ async function play(site: Site, observer: Observer, stage: Stage): Promise<void>
   if (conflicts.length > 0) throw new Error(`the address was on two nodes: ${JSON.stringify(conflicts[0])}`);
 }
 
-/** What a client sees of the management node now; throws when it is not what it should be. */
+/** Shows what a client gets from the management node. Throws if that is wrong. */
 async function prove(site: Site, stage: Stage, what: string): Promise<void> {
   const answers: [string, string, string][] = [
     ['DNS', site.fullName, site.lab.vip],

@@ -6,7 +6,7 @@ export interface PrintedLine {
 
 /** In characters and lines, then pixels. */
 const screen = { columns: 112, rows: 26, advance: 7.2, line: 17, margin: 14 };
-/** No pause is shown longer than this, and the last picture stays for a while, s. */
+/** The longest pause, and below how long the last frame stays (s). */
 const longestPause = 1.2;
 const lastFrame = 8;
 
@@ -16,8 +16,8 @@ const style = `
 `;
 
 /**
- * The demo as a film that a browser plays, for the README. Where nothing moves, as in a viewer without animation, its last picture is
- * seen: a line is hidden until its time, not shown from then on.
+ * The demo as an animation for the README. Lines are visible by default and hidden until their time, so a viewer without animation shows
+ * the last frame.
  */
 export function recording(printed: readonly PrintedLine[]): string {
   const lines = paced(printed);
@@ -51,7 +51,7 @@ ${texts.join('\n')}
 function paced(printed: readonly PrintedLine[]): PrintedLine[] {
   let [before, at] = [0, 0];
   return printed.map((line) => {
-    // A little more for each: the moments of an animation have to grow.
+    // The times of an animation must increase strictly.
     at += Math.min(longestPause, line.at - before) + 0.01;
     before = line.at;
     return { at, text: line.text.slice(0, screen.columns) };

@@ -21,7 +21,7 @@ test('a lab of guests', async (t) => {
     await waitUntil(async () => (await first.exec(['pidof', 'sleep'])).code === 1, 120_000, 'the command is killed');
   });
 
-  await t.test('a cable is pulled alone', async (t) => {
+  await t.test('disconnecting one cable does not affect the others', async (t) => {
     const reaches = async (address: string) => (await first.exec(['ping', '-c', '1', '-w', '5', address])).code === 0;
     await second.cutNetwork('second');
     t.same([await reaches('10.88.0.2'), await reaches('10.89.0.2')], [true, false]);

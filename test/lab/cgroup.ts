@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** A hierarchy of control groups in which systemd keeps its units, and where the running process stands in it. */
+/** A cgroup hierarchy that systemd uses, and this process's place in it. */
 interface Hierarchy {
   readonly mountPoint: string;
   readonly own: string;
@@ -22,11 +22,11 @@ function hierarchies(): Hierarchy[] {
   return [...find(/ - cgroup2 /, ''), ...find(/ - cgroup .*name=systemd/, 'name=systemd')];
 }
 
-/** Runs a function that starts a process, so that the process begins its life in the named control group. */
+/** Runs a function that spawns a process, so that the process starts in the named control group. */
 export function startIn<Result>(group: string, start: () => Result): Result {
   const all = hierarchies();
   const enter = (path: string) => writeFileSync(join(path, 'cgroup.procs'), String(process.pid));
-  // Nothing here waits, so no other part of this process runs while it stands in the foreign group.
+  // This is synchronous, so no other code runs while this process is in that group.
   try {
     for (const { mountPoint } of all) {
       mkdirSync(join(mountPoint, group), { recursive: true });

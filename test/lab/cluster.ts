@@ -5,13 +5,13 @@ import { waitUntil } from './processes';
 
 /** The lab's cluster as its nodes see it. */
 export interface Cluster {
-  /** Waits until a live node sees a partition with quorum, a coordinator and these nodes (all unless told) online. */
+  /** Waits until a live node sees quorum, a DC, and these nodes online (by default all). */
   waitQuorate(options?: { nodes?: readonly string[]; timeoutMs?: number; signal?: AbortSignal }): Promise<void>;
   /** What a live node's crm_mon says now; `undefined` while no node's cluster answers. */
   status(): Promise<ClusterStatus | undefined>;
   /** The node on which a resource is started and not failed, if it is on exactly one. */
   activeNode(resource: string): Promise<string | undefined>;
-  /** Waits until a resource is started on one node (on that node, if told) and returns the node's name. */
+  /** Waits until a resource is started on one node, or on the given one, and returns the node's name. */
   waitActive(resource: string, options?: { node?: string; timeoutMs?: number }): Promise<string>;
   /**
    * Merges a `<configuration>` (the CIB's XML) into the cluster's in one step: objects with an id known are changed, others
@@ -37,7 +37,7 @@ export interface ClusterStatus {
   }[];
 }
 
-// Two nodes that start together would wait 20 s, the default, for a third coordinator to appear.
+// By default, two nodes that start together wait 20 s for an existing DC.
 const startingCib = `<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0" admin_epoch="0">
   <configuration>
     <crm_config>
@@ -122,7 +122,7 @@ export function clusterOf(nodes: readonly LabNode[]): Cluster {
     async load(configuration) {
       const node = nodes.find((candidate) => candidate.hasPower());
       if (node === undefined) throw new Error('no node has power');
-      // Not by a shell for administrators: which one there is depends on the distribution.
+      // With cibadmin, because the distributions have different cluster shells.
       const merge = ['cibadmin', '--modify', '--allow-create', '--scope', 'configuration', '--xml-pipe'];
       await node.run(merge, { input: configuration });
     },

@@ -118,7 +118,7 @@ async function makeDisk(machine: Machine, layers: readonly string[], plan: Plan)
   await mountOverlay(machine.root, { name: `lab-${machine.id}`, layers, upper, work });
 }
 
-/** What a machine is called, and where it finds the others. */
+/** Writes a machine's name and its initial network files. */
 function writeFirstFiles(machine: Machine, disk: string, plan: Plan): void {
   const write = (path: string, text: string) => {
     mkdirSync(join(disk, dirname(path)), { recursive: true, mode: 0o755 });
@@ -173,7 +173,7 @@ async function connectOutside(plan: Plan): Promise<void> {
   if (profileOf(plan).writeNetwork) await startNameServers(outside, plan.secondNetwork);
 }
 
-/** Does the same for all at once; waits for all of them before it throws what the first one threw. */
+/** Runs a task for all items in parallel, and waits for all of them before throwing the first error. */
 async function allOf<Item>(items: readonly Item[], task: (item: Item) => Promise<unknown>): Promise<void> {
   const results = await Promise.allSettled(items.map(task));
   for (const result of results) if (result.status === 'rejected') throw result.reason;

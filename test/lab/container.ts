@@ -27,7 +27,7 @@ export function containerDriver(machine: Machine): Driver {
   return {
     directory: dirname(machine.root),
     consoleLog: machine.consoleLog,
-    // A look at the process that is known costs nothing beside one at all processes of the host.
+    // Checking the known process is much cheaper than scanning all processes of the host.
     hasPower: () => (known !== undefined && isAlive(known)) || hasPower(machine),
     powerOn: () => powerOn(machine),
     powerOff: () => powerOff(machine),

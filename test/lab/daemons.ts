@@ -7,21 +7,19 @@ export interface Daemon {
   readonly unit: string;
   /** Files that it needs besides those of the image. */
   readonly files?: Readonly<Record<string, string>>;
-  /** A question that only the serving daemon answers so. */
+  /** A command whose output shows that the daemon serves. */
   readonly ask: readonly string[];
   readonly answer: RegExp;
 }
 
-/**
- * Starts a daemon by the name of its unit, asks it, and stops it: active and answering in between, neither before nor after.
- */
+/** Starts, queries and stops a daemon. Asserts that it is active only in between. */
 export async function checkDaemon(t: Test, node: LabNode, { unit, files = {}, ask, answer }: Daemon): Promise<void> {
   const state = async () => (await node.exec(['systemctl', 'is-active', unit])).stdout.trim();
   const answers = async () => {
     const { code, stdout, stderr } = await node.exec(ask, { timeoutMs: 10_000 });
     return code === 0 && answer.test(stdout + stderr);
   };
-  t.equal(await state(), 'inactive', `${unit} waits to be started`);
+  t.equal(await state(), 'inactive', `${unit} is initially inactive`);
   t.equal(await answers(), false, `${unit} does not answer before`);
   for (const [path, text] of Object.entries(files)) await node.writeFile(path, text);
   await node.run(['systemctl', 'start', unit]);
@@ -31,7 +29,7 @@ export async function checkDaemon(t: Test, node: LabNode, { unit, files = {}, as
   t.equal(await state(), 'inactive', `${unit} stops`);
 }
 
-/** The question who holds a port, for daemons that are not easily spoken to. */
+/** The command that shows which process holds a port, for daemons without a simple client. */
 export function holds(protocol: 'tcp' | 'udp', port: number): string[] {
   return ['ss', '-H', '-l', '-n', '-p', `--${protocol}`, `sport = :${port}`];
 }

@@ -4,18 +4,18 @@ import { signalQuietly } from './processes';
 
 /** How a command in a machine is run. */
 export interface ExecOptions {
-  /** After this many ms the command is killed; 120000 unless told. */
+  /** The command is killed after this many ms, 120000 by default. */
   readonly timeoutMs?: number;
   readonly input?: string;
   /** Added to PATH, HOME and LANG; nothing of the caller's environment is passed on. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Told of each piece of standard output as it comes. */
+  /** Receives standard output as it arrives. */
   readonly onOutput?: (piece: string) => void;
   /** Kills the command too. */
   readonly signal?: AbortSignal;
 }
 
-/** What came of a command in a machine. */
+/** The result of a command in a machine. */
 export interface ExecResult {
   /** The exit code; 128 + the signal's number for a command ended by a signal (137 when its machine lost power). */
   readonly code: number;

@@ -14,7 +14,7 @@ export function hostPath(): string {
   return [process.env.PATH ?? '', '/usr/sbin', '/sbin', '/usr/bin', '/bin'].filter(Boolean).join(':');
 }
 
-/** Runs a program of this machine and returns its stdout; throws one line that names the program and its complaint. */
+/** Runs a program on the host and returns its stdout. Throws a one-line error with the program's name and message. */
 export async function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   const result = await execa(program, [...args], {
     reject: false,

@@ -35,7 +35,7 @@ export function imageHash(profile: Profile): string {
   return createHash('sha256').update(recipe).digest('hex').slice(0, 16);
 }
 
-/** How the making of an image can be watched and ended. */
+/** Options for logging and aborting an image build. */
 export interface ImageOptions {
   readonly log: (line: string) => void;
   readonly signal?: AbortSignal;
@@ -82,7 +82,7 @@ async function buildImage(image: string, what: string, build: Build, { log }: Im
   log(`image: made in ${Math.round((Date.now() - started) / 1000)} s`);
 }
 
-/** Parts of images whose making was killed; nobody else makes this image while the lock is held. */
+/** Removes the remains of killed builds. The lock excludes a concurrent build of this image. */
 async function removeLeftovers(image: string): Promise<void> {
   const directory = dirname(image);
   const leftovers = readdirSync(directory).filter((name) => join(directory, name).startsWith(`${image}.partial-`));

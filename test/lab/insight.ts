@@ -1,7 +1,6 @@
 import { lstatSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 
-// What the kernel says of a node, read on the host: no program has to run in the node for it, and nothing here touches storage, which
-// may be dead.
+// Inspects a node through /proc on the host. Nothing here runs a program in the node or touches storage, which may hang.
 
 /** Whether a machine has an IPv4 address, whatever its link does. */
 export function hasAddress(init: number, address: string): boolean {
@@ -15,7 +14,7 @@ export function isAttached(init: number, paths: readonly string[]): boolean {
   return paths.some((path) => points.includes(path) || isFreshLink(init, path));
 }
 
-/** What a power cut leaves on the disk leads nowhere until somebody works there: xcatha takes it away before anything starts. */
+/** Links from before the boot do not count: xcatha removes them before any service starts. */
 function isFreshLink(init: number, path: string): boolean {
   const root = `/proc/${init}/root`;
   try {
@@ -29,7 +28,7 @@ function isFreshLink(init: number, path: string): boolean {
 /** The programs of a node that have files of /shared open to write in them. */
 export function writersOfShared(init: number): string[] {
   const mounts = new Set(mountsOfShared(init).map(({ id }) => id));
-  // Most of what is open is no file: that shows with one question instead of three.
+  // Most descriptors are not files, which takes one system call to find out instead of three.
   const isFile = (fd: string) => /^\/(?!dev\/|proc\/|sys\/)/.test(linkTarget(fd) ?? '');
   const writes = (process: string) =>
     listed(`${process}/fd`).some(
@@ -54,12 +53,12 @@ export function suspendedPrograms(init: number): string[] {
     .map((process) => read(`${process}/comm`).trim());
 }
 
-/** What the processes of a node call themselves: the first of their arguments. */
+/** The titles (argv[0]) of a node's processes. */
 export function processTitles(init: number): string[] {
   return processesOf(init).map((process) => read(`${process}/cmdline`).split('\0')[0] ?? '');
 }
 
-/** All processes of a node, by their directories in its own /proc: in the host's they would have to be looked for among all. */
+/** The process directories in a node's own /proc, which avoids searching the host's. */
 function processesOf(init: number): string[] {
   const proc = `/proc/${init}/root/proc`;
   return listed(proc)
@@ -77,7 +76,7 @@ function mountsOfShared(init: number): { readonly id: string; readonly point: st
   return mounts.filter(({ device, from }) => shared?.device === device && `${from}/`.startsWith(`${shared.from}/`));
 }
 
-/** Of what has ended meanwhile there is nothing to read. */
+/** Reads a file in /proc, tolerating that the process has exited. */
 function read(path: string): string {
   try {
     return readFileSync(path, 'utf8');

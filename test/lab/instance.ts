@@ -4,7 +4,7 @@ import { stateDirectory } from './paths';
 import type { KernelOptions } from './plan';
 import { identify, isAlive, type ProcessId } from './processes';
 
-/** What is written down of a lab, so that any later process finds it again. */
+/** The stored description of a lab, with which other processes attach to it. */
 export interface InstanceRecord {
   readonly name: string;
   /** The nodes' names; node n (from 1) has the address 10.88.0.n. */
@@ -14,7 +14,7 @@ export interface InstanceRecord {
   readonly secondNetwork?: boolean;
   /** Present when the nodes are guests. */
   readonly kernel?: KernelOptions | undefined;
-  /** The process whose end makes the lab superfluous; absent for a lab that outlives the process that made it. */
+  /** The lab is removed when this process exits. Absent for a lab that is kept. */
   readonly owner?: ProcessId;
 }
 
@@ -25,7 +25,7 @@ export function machineNames({ nodes, kernel }: InstanceRecord): string[] {
 
 const namePattern = /^[a-z][a-z0-9-]{0,30}$/;
 
-/** Throws unless the name can stand in names of machines, namespaces and directories. */
+/** Throws unless the name is valid in the names of machines, namespaces and directories. */
 export function checkName(kind: string, name: string): void {
   if (!namePattern.test(name)) {
     throw new Error(`${kind} "${name}": small letters, digits and "-", at most 31, beginning with a letter`);

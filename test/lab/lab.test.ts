@@ -60,7 +60,7 @@ test('a command in a node', async (t) => {
   t.match(
     await node.exec(['sh', '-c', 'sleep 600 & echo done']),
     { code: 0, stdout: 'done\n' },
-    'nobody waits for its child',
+    'exec does not wait for a background child',
   );
 });
 
@@ -114,7 +114,7 @@ test('two labs side by side do not see each other', async (t) => {
     t.not((await other.node('mn1').exec(['test', '-e', '/etc/mine'])).code, 0);
     await other.down();
     t.same(tracesOf(`${name}-2`), []);
-    t.equal((await lab.node('mn1').exec(['true'])).code, 0, 'the end of one leaves the other');
+    t.equal((await lab.node('mn1').exec(['true'])).code, 0, 'taking one lab down leaves the other running');
   } finally {
     await other.down();
   }

@@ -116,7 +116,7 @@ export class Lab {
     return fencingsOf(this.name);
   }
 
-  /** Lets the fencing device refuse what the cluster asks of it, or do it again. */
+  /** Makes the fencing device refuse or accept requests. */
   setFencing(does: 'work' | 'refuse'): void {
     setPowerSwitch(this.name, does);
   }
@@ -139,7 +139,7 @@ export class Lab {
   }
 }
 
-/** Makes a name this process's, if it is free. */
+/** Reserves a lab's name for this process, if it is free. */
 async function claim(record: InstanceRecord, log: (line: string) => void): Promise<void> {
   await withLock('claim', async () => {
     await reapOrphans(log);

@@ -23,10 +23,7 @@ export async function copyTree(source: string, layer: string): Promise<void> {
   }
 }
 
-/**
- * Copies what nodes that are off have written to their disks, and what they share, from the directory of a lab to another one,
- * which then looks like it.
- */
+/** Copies the disks of powered-off nodes, and their shared directory, from one lab directory to another. */
 export async function copyDisks(from: string, to: string, nodes: readonly string[]): Promise<void> {
   for (const part of [...nodes.map((node) => `machines/${node}/upper`), 'shared']) {
     mkdirSync(join(to, part), { recursive: true, mode: 0o755 });

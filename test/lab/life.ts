@@ -11,10 +11,7 @@ const twoDummiesOnMn1 = `<configuration>
 </configuration>
 `;
 
-/**
- * The life of a cluster of two nodes, mn1 and mn2, that has come up with fencing: the same for every distribution. Each test
- * goes on where the one before it ended.
- */
+/** Lifecycle tests for a cluster of mn1 and mn2 with fencing, on any distribution. Each continues from the previous one's state. */
 export function testLife(lab: () => Lab): void {
   test('power cut: the survivor fences through the device and takes the resources over', async (t) => {
     await lab().cluster.load(twoDummiesOnMn1);
@@ -27,7 +24,7 @@ export function testLife(lab: () => Lab): void {
     t.not(
       (await lab().outside.exec(['ping', '-c', '1', '-W', '1', lab().node('mn1').address])).code,
       0,
-      'its address is silent',
+      'its address does not answer',
     );
     await t.rejects(lab().node('mn1').exec(['true']), /mn1 has no power/);
     t.equal(await lab().node('mn1').readFile('/root/kept'), 'on disk\n', 'its disk can be read');
@@ -39,7 +36,7 @@ export function testLife(lab: () => Lab): void {
         .fencings()
         .map(({ node }) => node),
       ['mn1'],
-      'the device itself knows of it',
+      'the fencing device has logged it',
     );
   });
 

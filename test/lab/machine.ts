@@ -7,7 +7,7 @@ import { connectCables, deleteCables, type ExtraCable, findPort, network, setPor
 import { labFile } from './paths';
 import { argumentsOf, childrenOf, findProcesses, identify, isInit, kill, type ProcessId, waitUntil } from './processes';
 
-/** A machine that can be given power: where its disk is and what it is connected to. */
+/** A container: its disk and its connections. */
 export interface Machine {
   /** Unique on the whole host. */
   readonly id: string;
@@ -24,8 +24,8 @@ export interface Machine {
 }
 
 /**
- * A machine's process number 1, by its number on the host; `undefined` while it has no power (or is about to restart). Until
- * systemd-nspawn has given the machine its network card, number 1 is systemd-nspawn's own process: no machine yet.
+ * The host PID of a machine's init, or `undefined` while the machine is off or restarting. Until the network card exists, PID 1 is still
+ * systemd-nspawn's own process, which does not count.
  */
 export function findInit(machine: Machine): ProcessId | undefined {
   const pid = findSupervisors(machine)
@@ -39,7 +39,7 @@ export function hasPower(machine: Machine): boolean {
   return findSupervisors(machine).length > 0;
 }
 
-/** Gives a machine power; one that has it already keeps it. Returns when its first process runs, long before it has booted. */
+/** Powers a machine on, unless it is on. Returns when its first process runs, long before it has booted. */
 export async function powerOn(machine: Machine): Promise<void> {
   await withLock(`power/${machine.root}`, async () => {
     if (hasPower(machine)) return;
@@ -59,15 +59,15 @@ export async function powerOff(machine: Machine): Promise<void> {
   await withLock(`power/${machine.root}`, async () => {
     const running = findInit(machine);
     const port = running && (await findPort(machine.switchNamespace, running.pid));
-    // The loop first, lest it start the machine again; then the machine. systemd-nspawn is left to clean up after it, unless
-    // there is no machine yet.
+    // Kill the supervisor loop first, so that it cannot restart the machine. systemd-nspawn is left to clean up, unless the machine does
+    // not exist yet.
     findSupervisors(machine)
       .filter(({ pid }) => !isNspawn(pid))
       .forEach(kill);
     const init = findInit(machine);
     if (init === undefined) findSupervisors(machine).forEach(kill);
     else kill(init);
-    // Its kernel's part of the network (addresses, answers to ARP) would outlive the processes by moments.
+    // Otherwise its network namespace would briefly keep answering ARP after the processes have exited.
     if (port !== undefined) await setPort(machine.switchNamespace, port, 'down').catch(() => undefined);
     await deleteCables(machine.switchNamespace, Object.values(machine.extraCables));
     await waitOff(machine, 30_000);

@@ -77,12 +77,12 @@ export async function deleteCables(namespace: string, cables: readonly ExtraCabl
   for (const { port } of cables) await tryRun('ip', ['-n', namespace, 'link', 'delete', port]);
 }
 
-/** Whether a namespace of that name stands. */
+/** Whether a namespace of that name exists. */
 export function switchExists(namespace: string): boolean {
   return existsSync(`/run/netns/${namespace}`);
 }
 
-/** Removes the switch, if it stands. */
+/** Removes the switch, if it exists. */
 export async function removeSwitch(namespace: string): Promise<void> {
   if (switchExists(namespace)) await run('ip', ['netns', 'delete', namespace]);
 }

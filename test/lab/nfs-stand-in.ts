@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { LabNode } from './node';
 import { labFile } from './paths';
 
-/** What the stand-in for an NFS server tells of a node. */
+/** The state of a node's NFS stand-in. */
 export interface NfsStandIn {
   /** What was done with it since it was put there: calls of exportfs, starts and stops of nfs-server, the earliest first. */
   calls(): Promise<NfsCall[]>;
@@ -36,7 +36,7 @@ export async function standInForNfs(node: LabNode): Promise<NfsStandIn> {
       return lines.map((line) => ({ time: Number.parseFloat(line), command: line.replace(/^\S+ /, '').trim() }));
     },
     async exported() {
-      // Past exportfs, which would write this question down too.
+      // Read directly, because exportfs would record this query as a call.
       const table = await node.run(['sh', '-c', 'cat /run/nfs-stand-in.exported 2>/dev/null || true']);
       return table.split('\n').flatMap((line) => line.split(' ')[0] || []);
     },

@@ -21,11 +21,11 @@ export interface LabNode {
 
   /** Runs a command in the node, as root, with a plain environment. Throws when the node has no power. */
   exec(argv: readonly string[], options?: ExecOptions): Promise<ExecResult>;
-  /** Like exec, but throws what the command complained of unless it ended with 0; returns its stdout. */
+  /** Like exec, but returns stdout, and throws the command's error unless it exits with 0. */
   run(argv: readonly string[], options?: ExecOptions): Promise<string>;
   /** Runs a command on this process's terminal, and returns its exit code. */
   interact(argv: readonly string[]): Promise<number>;
-  /** Writes a file in the node, its directory too; mode 0644 unless told. Works without power too, on its disk. */
+  /** Writes a file in the node and creates its directory. The mode is 0644 by default. Also works while the node is off. */
   writeFile(path: string, text: string, mode?: number): Promise<void>;
   readFile(path: string): Promise<string>;
   /** The end of its journal. Works without power too. */
@@ -35,7 +35,7 @@ export interface LabNode {
   hasPower(): boolean;
   /** Whether it has power and has booted. */
   isUp(): Promise<boolean>;
-  /** Waits until it has booted; 90000 ms unless told. */
+  /** Waits until it has booted, for 90000 ms by default. */
   waitBooted(options?: { timeoutMs?: number; signal?: AbortSignal }): Promise<void>;
 
   /** Pulls the plug: everything in the node ends at once; its disk stays. Returns when that is certain. */
@@ -47,12 +47,12 @@ export interface LabNode {
   /** Restarts it in an orderly way, from inside, and waits until it has booted again. */
   reboot(timeoutMs?: number): Promise<void>;
 
-  /** Pulls a network cable out, that of the LAN unless told: its link is down; it stays out, over power cuts too, until restoreNetwork. */
+  /** Disconnects a cable, by default that of the LAN. The link stays down until restoreNetwork, even across power cuts. */
   cutNetwork(cable?: Cable): Promise<void>;
   restoreNetwork(cable?: Cable): Promise<void>;
   networkIsCut(cable?: Cable): boolean;
 
-  /** Its process number 1, by its number on the host. Throws when it has no power, and for a guest. */
+  /** The host PID of its init. Throws while it is off, and for a guest. */
   initPid(): number;
 }
 

@@ -11,42 +11,44 @@ export interface KernelOptions {
   readonly sbd?: boolean;
 }
 
-/** What a lab is to be. */
+/** The options of a lab. */
 export interface LabOptions {
   /** Small letters, digits and "-"; unique on the machine. */
   readonly name: string;
-  /** Names of the nodes; mn1 and mn2 unless told. */
+  /** The node names, mn1 and mn2 by default. */
   readonly nodes?: readonly string[];
-  /** What the nodes are made of; debian12 unless told. */
+  /** The distribution, debian12 by default. */
   readonly profile?: ProfileName;
   /** Makes the nodes User-Mode Linux guests with kernels of their own, instead of containers. For debian12 only. */
   readonly kernel?: KernelOptions;
   /** A file tree with an xCAT, laid over each node's root; the nodes then have it configured. */
   readonly xcatTree?: string;
-  /** The address under which that xCAT is installed; each node's own unless told. */
+  /** The address under which xCAT is installed, by default each node's own. */
   readonly xcatAddress?: XcatAddress;
   /** A file tree with xcatha, as `make install DESTDIR=…` makes it, laid over each node's root. */
   readonly xcathaTree?: string;
   /** A directory that copyDisks() of another lab has filled: the nodes boot with these disks. */
   readonly disks?: string;
-  /** Whether corosync and pacemaker run; true unless told. */
+  /** Whether corosync and Pacemaker run. True by default. */
   readonly cluster?: boolean;
-  /** Whether corosync has a network of its own, so that a node can lose the LAN alone, or the other nodes alone; false unless told. */
+  /** Whether corosync has a separate network, so that it and the LAN can fail independently. False by default. */
   readonly clusterNetwork?: boolean;
-  /** Whether the nodes and the client outside have eth1 in 10.89.0.0/24; false unless told. */
+  /** Whether the nodes and the client outside have eth1 in 10.89.0.0/24. False by default. */
   readonly secondNetwork?: boolean;
-  /** Whether the cluster has the lab's fencing devices; true unless told. Their agent, fence_lab, is always there. */
+  /** Whether the cluster has the lab's fencing devices. True by default. Their agent, fence_lab, is always installed. */
   readonly fencing?: boolean;
-  /** Whether a fenced node gets its power back at once. Unless told it stays off, until a test boots it. */
+  /** Whether a fenced node is powered on again at once. By default it stays off until a test boots it. */
   readonly powerOnAfterFencing?: boolean;
-  /** Whether the lab outlives this process. Unless told it is taken down when the process is interrupted or, at the latest,
-   * when another lab is brought up after the process has been killed. */
+  /**
+   * Whether the lab outlives this process. By default it is taken down when the process is interrupted or, after a kill, at the latest when
+   * the next lab starts.
+   */
   readonly keep?: boolean;
   /** Receives a line for each step. */
   readonly log?: (line: string) => void;
 }
 
-/** LabOptions with nothing left open, and the means to end the work. */
+/** LabOptions with all defaults applied, and an abort signal. */
 export interface Plan {
   readonly name: string;
   readonly nodes: readonly string[];
@@ -65,7 +67,7 @@ export interface Plan {
   readonly signal: AbortSignal;
 }
 
-/** Fills in what the options leave open. */
+/** Applies the defaults. */
 export function planOf(options: LabOptions, signal: AbortSignal): Plan {
   if (options.kernel && (options.profile ?? 'debian12') !== 'debian12') throw new Error('guests run debian12 only');
   return {

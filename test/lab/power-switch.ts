@@ -29,7 +29,7 @@ export function servePowerSwitch(instance: InstanceRecord): void {
 }
 
 async function serve(instance: InstanceRecord, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  // Who lost its own power while it waited in the queue no longer asks for anything: of two nodes that shoot, one dies.
+  // Drop the request of a node that lost power while it was queued, so that one node survives a fencing race.
   await new Promise(setImmediate);
   if (request.socket.destroyed) return log(`${request.method} ${request.url}: not done, who asked has gone`);
 
@@ -60,12 +60,12 @@ function log(line: string): void {
   process.stdout.write(`${new Date().toISOString()} ${line}\n`);
 }
 
-/** While this file is there, the switch does nothing that it is asked. */
+/** While this file exists, the switch refuses requests. */
 function refusal(instance: string): string {
   return join(instanceDirectory(instance), 'power-refuses');
 }
 
-/** Lets the power switch refuse what it is asked, or do it again. */
+/** Makes the power switch refuse or accept requests. */
 export function setPowerSwitch(instance: string, does: 'work' | 'refuse'): void {
   if (does === 'refuse') writeFileSync(refusal(instance), '');
   else rmSync(refusal(instance), { force: true });

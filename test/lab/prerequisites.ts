@@ -13,7 +13,7 @@ const programs = {
   rsync: 'rsync',
 } as const;
 
-/** Sees to it that this machine can hold a lab: installs what is missing, or throws one line that says what is. */
+/** Installs what this machine needs to run a lab, or throws a one-line error that names what is missing. */
 export async function ensurePrerequisites(log: (line: string) => void): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new Error('the lab needs Linux and root');
   await ensurePrograms(programs, log);
@@ -38,7 +38,7 @@ async function installPackages(missing: readonly [string, string][], log: (line:
     throw new Error(`this needs ${names}; there is no apt-get to install them`);
   }
   log(`installing ${packages.join(', ')}`);
-  // A machine that has just booted may be at its own updates.
+  // A machine that has just booted may be running automatic updates.
   const patience = ['-o', 'DPkg::Lock::Timeout=300'];
   const install = [...patience, 'install', '--yes', '--no-install-recommends', ...packages];
   await run('apt-get', install)

@@ -42,7 +42,7 @@ export function childrenOf(pid: number): number[] {
   return readProc(pid, `task/${pid}/children`).split(' ').filter(Boolean).map(Number);
 }
 
-/** Whether a process is number 1 of a process namespace of its own: the init of a node. */
+/** Whether a process is PID 1 of its own PID namespace, as a node's init is. */
 export function isInit(pid: number): boolean {
   return /^NSpid:.*\t1$/m.test(readProc(pid, 'status'));
 }
@@ -68,7 +68,7 @@ export async function waitUntil(
   what: string,
   signal?: AbortSignal,
 ): Promise<void> {
-  // Not by the clock, which somebody may set meanwhile.
+  // A monotonic clock, because the system time may be set meanwhile.
   const began = performance.now();
   for (;;) {
     const asked = performance.now();

@@ -26,7 +26,7 @@ const services = words(`
 export const baseDisabled = words(`
   corosync pacemaker pcsd pcsd-ruby logd named isc-dhcp-server conserver-server chrony tftpd-hpa rsyslog ssh ipmievd rsync`);
 
-/** Units that serve nothing in a lab. */
+/** Units that a lab does not need. */
 export const masked = words(`
   apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service
   fstrim.timer logrotate.timer systemd-pstore.service getty.target console-getty.service
@@ -62,7 +62,7 @@ export const debian12 = {
 /** Debian 13: pacemaker 3.0, crmsh 5 and pcs, PostgreSQL 17, MariaDB 11.8; its packages have the same names. */
 export const debian13 = { ...debian12, suite: 'trixie' } as const satisfies Profile;
 
-/** The words of a text: lists of names are easier to read so. */
+/** Splits a text at white space, which keeps long lists readable. */
 export function words(text: string): readonly string[] {
   return text.trim().split(/\s+/);
 }

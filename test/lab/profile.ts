@@ -6,7 +6,7 @@ export interface Profile {
   readonly disabled: readonly string[];
   /** Units that start at boot, although their packages do not enable them. */
   readonly enabled?: readonly string[];
-  /** Units that serve nothing in a lab, only make a boot longer. */
+  /** Units that a lab does not need, and that would slow down the boot. */
   readonly masked: readonly string[];
   /** Generators of systemd that find nothing in a lab. All of them run at each `systemctl daemon-reload`. */
   readonly generators: readonly string[];
@@ -29,13 +29,13 @@ export interface Connection {
 
 /** How an image is made to look like another distribution's. rearrange.ts does it, in the order of these fields. */
 export interface Rearrangement {
-  /** Packages whose files go, configuration and all, whatever depends on them. */
+  /** Packages to purge, regardless of dependencies. */
   readonly purged: readonly string[];
   /** Accounts, user and group alike, by the name that the packages gave them. */
   readonly accounts: Readonly<Record<string, { readonly name: string; readonly home: string }>>;
-  /** Files and directories that stand elsewhere: from, to. */
+  /** Files and directories to move. */
   readonly moved: readonly (readonly [from: string, to: string])[];
-  /** Files and directories that go. */
+  /** Files and directories to delete. */
   readonly removed: readonly string[];
   /** Accounts that the packages did not make, user and group alike. */
   readonly added: Readonly<Record<string, { readonly home: string }>>;

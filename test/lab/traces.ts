@@ -4,7 +4,7 @@ import { mountsBelow } from './mounts';
 import { switchExists } from './network';
 import { findProcesses } from './processes';
 
-/** All that shows on this machine that a lab is or was there, one line each. */
+/** Everything that a lab has left on this machine, one line each. */
 export function tracesOf(name: string): string[] {
   const directory = instanceDirectory(name);
   const mentions = (argument: string) => argument.includes(`${directory}/`);

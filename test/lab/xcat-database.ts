@@ -2,7 +2,7 @@ import { network } from './network';
 import type { LabNode } from './node';
 import { xcatEnvironment } from './xcat';
 
-/** The password of every account that moveToDatabaseServer makes. Nothing else in a node is called so: look for it there. */
+/** The password of the accounts that moveToDatabaseServer creates. It is unique, so tests can search a node for it. */
 export const databasePassword = 'Zk7LabDatabaseSecret3Wq9';
 
 /** A database server that xCAT can use. */
@@ -45,8 +45,8 @@ async function raise(node: LabNode, vip: string): Promise<void> {
 }
 
 /**
- * Two things are in pgsqlsetup's way on today's distributions. It knows PostgreSQL 9 alone by name: an edited copy knows the
- * later ones. Since 15 PostgreSQL lets nobody make tables in the schema public: the template of new databases is opened first.
+ * Works around two problems of pgsqlsetup. It recognises only PostgreSQL 9, so an edited copy is run. PostgreSQL 15 and later restrict the
+ * schema public, so access is first granted in the template database.
  */
 async function setUpPostgresql(node: LabNode, addresses: readonly string[]): Promise<void> {
   const isDebian = (await node.exec(['test', '-e', '/etc/debian_version'])).code === 0;
@@ -67,7 +67,7 @@ async function initialize(node: LabNode): Promise<void> {
   await node.run(['su', '-', 'postgres', '-c', `initdb -D ${data}`]);
 }
 
-/** Of the real script a copy with the version's pattern widened; the double's program knows the copy by its name. */
+/** Copies the real script with a wider version pattern. The stand-in recognises the copy by its name. */
 async function editCopy(node: LabNode): Promise<void> {
   const [original, copy] = ['/opt/xcat/bin/pgsqlsetup', '/opt/xcat/bin/pgsqlsetup.local'];
   const beginning = await node.run(['head', '-c', '2', original]);
@@ -85,7 +85,7 @@ async function setUpMariadb(node: LabNode, addresses: readonly string[]): Promis
   await withPassword(node, ['XCATMYSQLADMIN_PW', 'XCATMYSQLROOT_PW'], ['mysqlsetup', '-i', '-f', hosts]);
 }
 
-/** Runs a set-up with the password in variables of its environment; it gets there by stdin, and stands in no argument. */
+/** Runs a command with the password in environment variables. It is passed on stdin, never as an argument. */
 async function withPassword(node: LabNode, variables: readonly string[], command: readonly string[]): Promise<void> {
   const reading = variables.map((name) => `read -r ${name}; export ${name};`).join(' ');
   await node.run(['bash', '-c', `${reading} exec "$@"`, 'setup', ...command], {

@@ -44,7 +44,7 @@ async function withVirtualAddress(node: LabNode, task: () => Promise<unknown>): 
   await node.run(['ip', 'address', 'delete', address, 'dev', 'eth0']);
 }
 
-/** xcatconfig ends with 0 and xcatd is active also where no client can talk to it: without certificates, say. */
+/** xcatconfig succeeds and xcatd is active even if no client can connect, for example without certificates. */
 async function mustAnswer(node: LabNode): Promise<void> {
   const { code, stdout, stderr } = await node.exec(['tabdump', 'site'], { env: xcatEnvironment, timeoutMs: 120_000 });
   if (code === 0 && stdout.includes('"master"')) return;

@@ -6,9 +6,9 @@ import { withLock } from '../lab/lock';
 const projectRoot = join(__dirname, '..', '..', '..', '..');
 const runFile = promisify(execFile);
 
-/** Runs a program on this machine and returns what it printed. Throws what it complained of. */
+/** Runs a program on this machine and returns its output. Throws its error message if it fails. */
 export async function run(program: string, args: readonly string[], cwd = projectRoot): Promise<string> {
-  // What a make above this test says to its children is not for this one.
+  // Do not pass on the settings of a parent make.
   const { MAKEFLAGS: _flags, MAKELEVEL: _level, NODE_OPTIONS: _tap, ...env } = process.env;
   const { stdout } = await runFile(program, [...args], { cwd, env, maxBuffer: 64 * 1024 * 1024 });
   return stdout;

@@ -72,7 +72,7 @@ test('the packages for Node are for all architectures, and the same each time th
   );
   const scripts = await run('rpm', ['-qp', '--scripts', noarch]);
   t.notMatch(scripts, /(preinstall|postinstall|postuninstall) /, 'nothing is started or stopped by it');
-  t.match(scripts, /preuninstall [\s\S]*set\.json/, 'only that it does not go from a node that is set up');
+  t.match(scripts, /preuninstall [\s\S]*set\.json/, 'its only script prevents removal from a node that is set up');
 });
 
 test('rpm -U replaces 0.1.0-1, the version of both earlier releases', async (t) => {
@@ -103,7 +103,7 @@ test('the package installs on a clean node, and its agents and manual pages work
   }
   for (const command of commands) t.match(await node.run([command, '--version']), new RegExp(`^${command} \\d`));
   for (const path of wanted.filter((one) => one.includes('/man/'))) {
-    t.equal(await run('mandoc', ['-T', 'lint', join(node.root, path)]), '', `${basename(path)} is without fault`);
+    t.equal(await run('mandoc', ['-T', 'lint', join(node.root, path)]), '', `${basename(path)} passes mandoc's lint`);
     t.match(await run('man', ['--warnings', '-l', join(node.root, path)]), /NAME[\s\S]*SEE ALSO/);
   }
   t.match(await node.run(['crm', 'ra', 'info', 'ocf:xcat:xcat-vip']), /virtual/i, "the cluster's shell finds them");
@@ -203,7 +203,7 @@ test("the crm shell's wizard is known, and registers what generate writes", asyn
 test('removing the package leaves no files', async (t) => {
   await node.writeFile('/var/lib/xcatha/set.json', '{"set":"one"}');
   const refused = await node.exec(['dpkg', '--purge', 'xcatha']);
-  t.not(refused.code, 0, 'from a node that is set up it does not go');
+  t.not(refused.code, 0, 'removal is refused on a node that is set up');
   t.match(refused.stderr, /this node is set up: .*[\s\S]*xcatha-setup remove first/);
   await node.run(['/usr/lib/ocf/resource.d/xcat/xcat-vip', 'meta-data']);
   await node.run(['rm', '-r', '/var/lib/xcatha']);

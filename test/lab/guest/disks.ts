@@ -21,7 +21,7 @@ import { words } from '../profile-debian';
 import type { Guest } from './hardware';
 import type { GuestImage } from './image';
 
-/** Units that serve nothing here. Each costs a guest a fraction of a second or more at every boot. */
+/** Units that guests do not need. Each one slows down every boot. */
 const masked = words(`
   systemd-logind.service systemd-sysusers.service systemd-hwdb-update.service ldconfig.service systemd-update-utmp.service
   systemd-update-utmp-runlevel.service systemd-journal-catalog-update.service systemd-binfmt.service kmod-static-nodes.service

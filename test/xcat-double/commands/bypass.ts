@@ -18,9 +18,8 @@ const readFirst = ['site', 'site', 'site', 'site', 'site', 'site'];
 const readByPlugins = ['site', 'site', 'site', 'site', 'passwd'];
 
 /**
- * XCATBYPASS: runs the request in the client's own process. The line about a plugin that cannot be loaded comes first, on
- * stdout, as on the machine that was recorded: parsers must be ready for it. A database that does not answer costs time and
- * many words, and then is as good as an empty one: the exit code is 0.
+ * XCATBYPASS: runs the request in the client's process. As in the recordings, a line about an unloadable plugin comes first on stdout,
+ * which parsers must tolerate. An unreachable database causes delays and many errors, and is then treated as empty with exit code 0.
  */
 export async function runInThisProcess(request: Request, write: Writer): Promise<number> {
   const unreachable = await whyUnreachable();
@@ -52,7 +51,7 @@ async function complainOf(
   }
 }
 
-/** Why the database cannot be reached; undefined when it can be, and when nothing says where it is. */
+/** Why the database is unreachable. Undefined if it is reachable or not configured. */
 async function whyUnreachable(): Promise<DatabaseUnreachable | undefined> {
   try {
     const database = openDatabase();

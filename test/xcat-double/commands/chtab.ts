@@ -50,7 +50,7 @@ async function change(database: Database, args: readonly string[]): Promise<numb
   return 0;
 }
 
-/** A table that cannot be reached is said not to exist, after the reason. */
+/** For an unreachable table, prints the reason and then that the table does not exist. */
 async function isReached(database: Database, table: string): Promise<boolean> {
   try {
     await reachDatabase(database);

@@ -8,7 +8,7 @@ import { commands } from './registry';
 export async function execute(request: Request, output: Output, open: () => Database, caller?: Caller): Promise<void> {
   const command = commands[request.command];
   const database = openOrNothing(open);
-  // A bypassing client has no caller: it is root at the files already, and no policy is asked.
+  // A bypassing client has no caller. It already has root's access to the files, so the policy does not apply.
   if (caller && !(database && (await isAllowed(database, caller, request.command)))) {
     return output.plainError('Permission denied for request');
   }

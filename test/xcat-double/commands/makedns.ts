@@ -127,7 +127,7 @@ async function isAnyHere(hosts: readonly string[]): Promise<boolean> {
   return (await Promise.all(hosts.map(resolve))).some((address) => address !== undefined && isLocal(address));
 }
 
-/** Sends the records, for ever if nobody takes them; returns why they were refused, if they were. */
+/** Sends the records, retrying forever while the server is unreachable. Returns the reason if they are refused. */
 async function update(server: string, records: readonly DnsRecord[]): Promise<string | undefined> {
   for (;;) {
     const result = await updateRecords(server, records);

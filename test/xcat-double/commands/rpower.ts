@@ -5,10 +5,7 @@ import { expandNoderange, InvalidNoderange } from './noderange';
 /** How long the real one asks a BMC that does not answer: five times, with longer and longer waits (ms). */
 const BMC_LIMIT = 13_700;
 
-/**
- * `rpower noderange stat`, and what the consoles of nodes ask first: the way to the node's BMC. No BMC in a lab ever answers:
- * the request is under way until its time is over, and says so at the end.
- */
+/** `rpower noderange stat`, and the BMC query with which a console starts. No BMC answers, so the request runs until its timeout. */
 export async function askBmc({ args, database, output }: Context): Promise<void> {
   const range = args.find((arg) => !arg.startsWith('-')) ?? '';
   try {

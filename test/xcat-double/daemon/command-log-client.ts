@@ -15,7 +15,7 @@ export async function siteLogPort(daemon?: number): Promise<number> {
   }
 }
 
-/** Hands a line to the command log writer; nobody minds when it is gone. */
+/** Sends a line to the command log writer, and ignores its absence. */
 export function writeCommandLog(port: number, line: string): Promise<void> {
   return new Promise((resolve) => {
     const socket = connect({ host: '127.0.0.1', port, timeout: 500 });

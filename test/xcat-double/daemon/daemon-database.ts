@@ -4,8 +4,8 @@ import { DatabaseUnreachable } from '../database/unreachable';
 import { type Question, type Reply, workerSocket } from './database-worker';
 
 /**
- * The tables as a child of the daemon sees them: those that "DB Access" opened when the daemon started, wherever the paths
- * lead by now. Where that worker is dead, requests open what the paths lead to.
+ * The tables that "DB Access" opened when the daemon started, even if the paths now lead elsewhere. If that worker is dead, requests open
+ * the current paths.
  */
 export class DaemonDatabase implements Database {
   #own: Database | undefined;

@@ -18,7 +18,7 @@ export async function runRequestProcess(): Promise<void> {
   await answer(request, caller, (text) => void process.stdout.write(text));
 }
 
-/** Runs a request and writes the whole answer, as the child of the daemon that we are unless told. */
+/** Runs a request and writes the complete response, by default as a child of the daemon. */
 export async function answer(
   request: Request,
   caller: Caller,

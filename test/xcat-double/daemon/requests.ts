@@ -11,17 +11,17 @@ import { startUnderTitle } from './child';
 import { answer } from './request-process';
 import { REQUEST_TITLE } from './titles';
 
-/** A client that has not shown itself by then is dropped (ms). */
+/** The timeout of a client's handshake (ms). */
 const HANDSHAKE_LIMIT = 10_000;
-/** How often it is written down that clients have to wait (ms). */
+/** The interval between warnings about waiting clients (ms). */
 const WARNING_INTERVAL = 30_000;
 
 /** The most frequent requests get no process of their own: starting a program costs much more than the real daemon's fork. */
 const answeredHere: ReadonlySet<string> = new Set(['lsxcatd', 'tabdump']);
 
 /**
- * The requests of clients: each has a process of its own, named after it, but for those answered here. While more than `limit` are under way, clients that
- * come are accepted, but hear nothing until it is their turn.
+ * Runs each request in a process named after it, except those in `answeredHere`. While more than `limit` are running, new clients are
+ * accepted and queued.
  */
 export class Requests {
   readonly #waiting: Socket[] = [];
@@ -86,7 +86,7 @@ async function converse(socket: Socket): Promise<void> {
   const text = await readRequest(client);
   if (text === undefined) return;
   const name = client.getPeerCertificate()?.subject?.CN;
-  // No certificate is a stranger; a certificate of another authority is refused.
+  // A client without a certificate is anonymous. A certificate from another CA is refused.
   if (name !== undefined && !client.authorized) return void client.destroy();
   const request = decodeRequest(text);
   const caller = { name: name?.toString(), host: resolveHost(socket.remoteAddress ?? '') };
@@ -98,7 +98,7 @@ async function converse(socket: Socket): Promise<void> {
   const child = startRequest(request, caller);
   child.stdout?.on('data', (chunk: Buffer) => client.write(chunk));
   child.stdout?.on('end', () => client.end());
-  // A client that is interrupted says so, and its command ends. That of one that was killed goes on, for nobody.
+  // An interrupted client sends an abort, which ends its command. A killed client's command keeps running.
   client.on('data', (more: string) => {
     if (more.includes(ABORT)) endGroup(child);
   });

@@ -14,12 +14,12 @@ export interface Dialect {
   readonly schema: string;
   /** A name that may be a word of SQL (`key`, `switch`), in quotes. */
   quote(name: string): string;
-  /** The place of the value with this number, from 1, in a statement. */
+  /** The placeholder for a statement's nth value, from 1. */
   place(number: number): string;
   isMissingTable(failure: SqlFailure): boolean;
   /** True when the server turned the client away: password, address, database, too many, starting or stopping. */
   isRefusal(failure: SqlFailure): boolean;
-  /** What Perl's driver says when a connection came to nothing; `errno` is the kernel's reason, undefined the server's. */
+  /** Perl's message for a failed connection. `errno` is undefined if the server refused it. */
   explain(location: ServerLocation, reason: string, errno: number | undefined): string;
   /** What Perl's driver says when the server refused a statement. */
   complain(reason: string): string;

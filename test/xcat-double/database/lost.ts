@@ -1,7 +1,7 @@
 import { type DatabaseLocation, describeLocation } from './cfgloc';
 import type { Database, Row } from './database';
 
-/** What a program is left with that could not reach the database and goes on all the same: nothing, and no complaint. */
+/** An empty database without errors, for a program that continues after failing to connect. */
 export class LostDatabase implements Database {
   constructor(private readonly location: DatabaseLocation) {}
 

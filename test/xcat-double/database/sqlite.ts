@@ -85,10 +85,7 @@ export class SqliteDatabase implements Database {
   }
 }
 
-/**
- * Changes a table. SQLite refuses that where another file has taken the place of the one that is open. With a table of nodes
- * xCAT does not mind: it says that all went well, and the change is nowhere.
- */
+/** Changes a table. SQLite refuses if the open file has been replaced. For a node table, xCAT ignores that and reports success. */
 function unlessMoved<Result>(table: string, change: () => Result): Result | undefined {
   try {
     return change();

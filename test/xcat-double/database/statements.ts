@@ -2,7 +2,7 @@ import type { Row } from './database';
 import type { Dialect } from './dialect';
 import { type TableDefinition, tableDefinition } from './schema';
 
-/** SQL, and the values for its places. */
+/** SQL and the values for its placeholders. */
 export interface Statement {
   readonly text: string;
   readonly values: readonly (string | null)[];

@@ -3,7 +3,7 @@ import { connectFailureTexts, explainConnectFailure } from '../system/connect-fa
 import type { ServerLocation } from './cfgloc';
 import type { Dialect, SqlFailure } from './dialect';
 
-/** No connection to the database server came about, or it was lost. The message is that of Perl's DBI. */
+/** The connection to the database server failed or was lost. The message is that of Perl's DBI. */
 export class DatabaseUnreachable extends Error {}
 
 /**
@@ -23,7 +23,7 @@ export async function explainFailure(
   return unreachable(location, text);
 }
 
-/** True when the connection that was there is not there any more. */
+/** Whether an established connection was lost. */
 export function isCut({ code = '' }: SqlFailure): boolean {
   return code.endsWith('_CONNECTION_CLOSED');
 }

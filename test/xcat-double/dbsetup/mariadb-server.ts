@@ -7,7 +7,7 @@ const client = '/usr/bin/mysql';
 /** The file that ties the server to one address, by distribution. */
 const serverFiles = ['/etc/mysql/mariadb.conf.d/50-server.cnf', '/etc/my.cnf.d/mariadb-server.cnf', '/etc/my.cnf'];
 
-/** True when a server runs here; what the search finds nothing with is said to have failed. */
+/** Whether a server runs here. A search without a match is reported as a failed command. */
 export async function isRunning(talk: Talk): Promise<boolean> {
   for (const name of ['mysqld', 'mariadbd']) {
     talk.runs(`pidof ${name}`);
@@ -33,7 +33,7 @@ export async function initializeServer(talk: Talk): Promise<void> {
   await run('/usr/bin/mysql_install_db', ['--user=mysql']);
 }
 
-/** Starts the server. On Debian the way to start it at boot is one that is not there any more. Throws SetupFailure. */
+/** Starts the server. On Debian, enabling it at boot uses an init script that no longer exists. Throws SetupFailure. */
 export async function startServer(talk: Talk): Promise<void> {
   if ((await inheritRun('systemctl', ['start', unit])) !== 0) throw new SetupFailure(` failed to start ${unit}.`);
   talk.runs("ps -ef | grep -E 'mariadbd|mysqld' | grep -v grep");

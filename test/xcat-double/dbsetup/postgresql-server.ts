@@ -56,8 +56,8 @@ export async function enableServer(talk: Talk): Promise<void> {
 }
 
 /**
- * Makes the accounts. As after the real one's typing into psql, which asks nobody whether it worked, the statements stand in
- * the history of the user postgres, the password among them.
+ * Creates the accounts. Like the real tool, it ignores errors and leaves the statements, with the password, in the psql history of the user
+ * postgres.
  */
 export async function createUsers(
   { programs }: PostgresqlPlaces,

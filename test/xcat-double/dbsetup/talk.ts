@@ -18,7 +18,7 @@ export class Talk {
     if (this.verbose) terminal.out(`Running command on ${shortHostname()}: ${command} 2>&1\n\n`);
   }
 
-  /** Says that such a command failed, and with which words. */
+  /** Reports that such a command failed, with its message. */
   failed(command: string, words: string): void {
     terminal.err(`Command failed: ${command} 2>&1. Error message: ${words}.\n\n`);
   }

@@ -6,7 +6,7 @@ import { mustRun, run } from '../system/run';
 
 const DAYS = '7300';
 
-/** Made in a moment, unlike the RSA keys that xCAT makes: nobody looks at their kind. */
+/** EC keys are much faster to generate than xCAT's RSA keys, and nothing depends on the type. */
 const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 
 /** What one certificate is for. */
@@ -38,7 +38,7 @@ export class CertificateAuthority {
     chmodSync(this.#keyFile, 0o600);
   }
 
-  /** Makes a key and a certificate signed by this authority; the certificate's file also tells in words what it says. */
+  /** Creates a key and a certificate signed by this CA. The certificate file includes the text form. */
   async issue({ commonName, dnsNames, keyFile, certificateFile }: CertificateRequest): Promise<void> {
     const scratch = mkdtempSync(join(tmpdir(), 'xcat-double-'));
     try {
@@ -81,8 +81,8 @@ export async function makeClientCertificate(
 }
 
 /**
- * Makes an empty directory in place of what is there. Of a symbolic link only the link goes, and what it led to keeps the old
- * certificates; of a mounted directory the content goes, and rm's complaint about the rest bothers nobody.
+ * Replaces a path with an empty directory. A symbolic link is removed, and its target keeps the old certificates. A mount point is emptied,
+ * and rm's error is ignored.
  */
 async function makeAnew(directory: string): Promise<void> {
   await run('rm', ['-rf', directory]);

@@ -25,7 +25,7 @@ export async function ask(request: Request, write: Writer = terminal): Promise<n
   }
 }
 
-/** No talk with xcatd came about. The exit code is the errno that the Perl client dies with. */
+/** The connection to xcatd failed. The exit code is the errno that the Perl client dies with. */
 export class ConnectionFailure extends Error {
   constructor(
     message: string,
@@ -74,7 +74,7 @@ function converse(server: string, request: Request, write: Writer): Promise<numb
   });
 }
 
-/** Has xcatd end the command, and goes when that is certain to have arrived: with 0 and without another word, as xCAT's clients do. */
+/** Sends xcatd an abort and, once that has arrived, exits silently with 0, as xCAT's clients do. */
 function interrupt(socket: TLSSocket): void {
   socket.removeAllListeners();
   socket.on('error', () => {});

@@ -1,6 +1,6 @@
 import type { Answer } from './message';
 
-/** Where a command's words go: over the wire from xcatd, or straight to the terminal under XCATBYPASS. */
+/** A command's output: sent to the client by xcatd, or straight to the terminal under XCATBYPASS. */
 export class Output {
   #code = 0;
 
@@ -37,7 +37,7 @@ export class Output {
     this.send({ kind: 'warning', text, ...this.#named() });
   }
 
-  /** Makes the exit code 1 without a word. */
+  /** Sets the exit code to 1 without a message. */
   fail(): void {
     this.#code ||= 1;
     this.send({ kind: 'data', text: '', code: 1 });

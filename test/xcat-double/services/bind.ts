@@ -63,7 +63,7 @@ export function writeKey(secret: string): void {
   writeFileSync(KEY_FILE, keyStatement(secret), { mode: 0o600 });
 }
 
-/** What came of a dynamic update: refused by the server, or nobody there to take it. */
+/** The result of a dynamic update. */
 export type UpdateResult = 'done' | 'unreachable' | { readonly refused: string };
 
 /** Sends records to a name server as signed dynamic updates, each replacing what its name had. */

@@ -74,7 +74,7 @@ async function serve(part: Part): Promise<void> {
   if (!(await systemctl('restart', unit))) throw new Error(`Failed to restart ${unit}.`);
 }
 
-/** A host without an address has no subnet, so it gets no reservation, and nobody says so. */
+/** A host without an address has no subnet, so it is silently skipped. */
 function reservation({ name, mac, address, netboot }: DhcpHost): Reservation[] {
   if (address === undefined) return [];
   const bootFile = netboot === 'pxe' && { 'boot-file-name': 'pxelinux.0' };
@@ -86,7 +86,7 @@ function read(): KeaConfiguration {
   return JSON.parse(readFileSync(CONFIGURATION, 'utf8')) as KeaConfiguration;
 }
 
-/** Puts a configuration in its place once Kea has found it good, after `beforeReplacing`. */
+/** Installs a configuration once Kea has validated it, after calling `beforeReplacing`. */
 async function write(part: Part, configuration: object, beforeReplacing = () => {}): Promise<void> {
   const candidate = `${fileOf(part)}.xcat.${process.pid}`;
   mkdirSync(dirname(candidate), { recursive: true });
@@ -104,7 +104,7 @@ async function write(part: Part, configuration: object, beforeReplacing = () => 
   }
 }
 
-/** Asks Kea itself, under the server's own account: what only root may read or write would be found good otherwise. */
+/** Runs Kea's check under the server's account. As root, it would accept files that the server cannot access. */
 async function validate(part: Part, file: string, account: string | undefined): Promise<void> {
   const command = account ? ['runuser', '-u', account, '--', part, '-t', file] : [part, '-t', file];
   const [program = '', ...args] = command;

@@ -27,7 +27,7 @@ export async function lookUpHost(secret: string, name: string): Promise<KnownHos
 async function talk(secret: string, commands: readonly string[]): Promise<string> {
   const session = ['port 7911', `key-algorithm ${KEY_ALGORITHM}`, `key ${KEY_NAME} ${secret}`, 'connect', ...commands];
   const { stdout, stderr } = await run('omshell', [], { input: `${session.join('\n')}\n`, timeout: 120_000 });
-  // omshell's answers stand behind its prompts. What is not there is no trouble: it is about to be made, or was asked for.
+  // omshell's answers follow its prompts. A missing object is no error: it is about to be created, or was only queried.
   const said = `${stdout}\n${stderr}`.replace(/^(?:> )+/gm, '');
   const trouble = /^(?:can't (?!.*: not found$)|couldn't|connection refused|not connected|dhcpctl_connect).*$/im.exec(
     said,

@@ -1,7 +1,7 @@
 import { isLocal, resolve } from './addresses';
 import { run } from './run';
 
-/** Why no TCP connection came about, as errno names it. */
+/** The errno of a failed TCP connection. */
 export type ConnectFailure = 'ECONNREFUSED' | 'EHOSTUNREACH' | 'ENETUNREACH' | 'ETIMEDOUT';
 
 /** What Perl says for each. */
@@ -22,7 +22,7 @@ const SYN_GIVEN_UP = 10_000;
 export async function explainConnectFailure(host: string, elapsed: number): Promise<ConnectFailure> {
   if (elapsed > SYN_GIVEN_UP) return 'ETIMEDOUT';
   const address = await resolve(host);
-  // What the kernel knows of a neighbour may be of the time before the address came here.
+  // The neighbour entry may predate the address's move to this node.
   if (address !== undefined && isLocal(address)) return 'ECONNREFUSED';
   const hasRoute = address !== undefined && (await run('ip', ['route', 'get', address])).code === 0;
   if (!hasRoute) return 'ENETUNREACH';

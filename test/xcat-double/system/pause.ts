@@ -12,8 +12,8 @@ export async function pause(milliseconds: number, doing?: 'loading'): Promise<vo
 }
 
 /**
- * Keeps a processor busy with what grows with the number of nodes, for this much of its time (ms): two such commands side by
- * side hold up each other, and all else on the node, as the real ones do. `growth=0.1` makes it less, `pauses` too.
+ * Uses this much CPU time (ms) to simulate work that grows with the number of nodes, so that parallel commands slow each other down as the
+ * real ones do. `growth` and `pauses` scale it.
  */
 export function work(milliseconds: number): void {
   const begin = process.cpuUsage();

@@ -1,4 +1,4 @@
-/** What a program left behind. */
+/** A program's exit code and output. */
 export interface Outcome {
   readonly code: number;
   readonly stdout: string;
@@ -38,7 +38,7 @@ export async function mustRun(program: string, args: readonly string[], options:
   return outcome.stdout;
 }
 
-/** Runs a program whose words go where ours go and returns its exit code. */
+/** Runs a program with this process's output streams, and returns its exit code. */
 export async function inheritRun(program: string, args: readonly string[]): Promise<number> {
   const child = Bun.spawn([program, ...args], { stdin: 'ignore', stdout: 'inherit', stderr: 'inherit' });
   return child.exited;
