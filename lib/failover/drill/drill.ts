@@ -19,7 +19,7 @@ import { waitForRequests } from '../requests';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
 import { startGuard } from './guard';
 import type { DrillPlan } from './plan';
-import { type Proof, prove, proveServiceNode, type ServedUrl, servedUrls } from './proofs';
+import { type Proof, prove, proveServiceNodes, type ServedUrl, servedUrls } from './proofs';
 
 const stepIds = ['move', 'prove', 'clear', 'move-back', 'prove-back'] as const;
 type StepId = (typeof stepIds)[number];
@@ -84,7 +84,7 @@ export class Drill {
     await startGuard();
     await this.readSite();
     this.urls = await servedUrls(this.plan.ip, this.plan.web);
-    const before = await Promise.all(this.proveServiceNodes(Deadline.in(0)));
+    const before = await this.askServiceNodes(Deadline.in(0));
     this.failedBefore = before.flatMap(({ service, result }) => (result === 'failed' ? service : []));
     for (const constraint of found.leftovers) await clearConstraint(constraint);
     if (stop.aborted) throw new Failure('failover-interrupted', 'interrupted; nothing was moved');
@@ -168,12 +168,12 @@ export class Drill {
     };
     const answers = await Promise.all([
       ...services.map((service) => prove(service, target, this.work.stop)),
-      ...this.proveServiceNodes(),
+      this.askServiceNodes(),
     ]);
     const now = await clusterSituation();
     // Otherwise the answers may be another node's.
     if (now.activeNode !== node) throw new Error(`the management node did not stay on ${node}`);
-    const proofs = [...answers, ...units.map((id) => unitProof(id, now))];
+    const proofs = [...answers.flat(), ...units.map((id) => unitProof(id, now))];
     this.proofs.push(...proofs.map((proof) => ({ node, ...proof })));
     const failing = proofs.filter(({ result }) => result === 'failed');
     const caused = failing.filter(({ service }) => !this.failedBefore.includes(service));
@@ -184,11 +184,9 @@ export class Drill {
     throw new Error(`${listText(failing.map(({ service }) => service))} failed${since}`);
   }
 
-  private proveServiceNodes(deadline?: Deadline): Promise<Proof>[] {
+  private askServiceNodes(deadline?: Deadline): Promise<Proof[]> {
     const { ip, extraIps, serviceNodes } = this.plan;
-    return serviceNodes.map((node) =>
-      proveServiceNode(node, { ip, extraIps, site: this.site }, this.work.stop, deadline),
-    );
+    return proveServiceNodes(serviceNodes, { ip, extraIps, site: this.site }, this.work.stop, deadline);
   }
 
   /** Keeps the node from counting as ready. An interrupted drill proves nothing. */

@@ -38,7 +38,8 @@ export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
   readonly web: WebNeeds | undefined;
   /** The web server's other ports that clients reach now. */
   readonly webPorts: readonly number[];
-  readonly serviceNodes: readonly ServiceNode[];
+  /** Undefined if the active node has not reported them. */
+  readonly serviceNodes: readonly ServiceNode[] | undefined;
   /** The ids of the running resources of the site's units. */
   readonly units: readonly string[];
 }
@@ -76,8 +77,8 @@ export async function planDrill(
   }
   const { node, cib, parameters, situation } = found;
   if (!force) await requireRoomForTakeover(found, parameters, deadline);
-  const { ip, extraVips, directory } = configuredSettings(cib) as Settings;
-  const { web, serviceNodes = [] } = (await readNeeds(home, deadline)) ?? {};
+  const { ip, extraVips, directory, database } = configuredSettings(cib) as Settings;
+  const { web, serviceNodes } = (await readNeeds(home, deadline)) ?? {};
   const closedPorts = (await readVerdicts(deadline)).get(standby)?.closedPorts;
   return {
     ...{ found, parameters, home, standby, readiness, ip, directory },
@@ -85,7 +86,7 @@ export async function planDrill(
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
     services: await servicesInUse(found, ip, directory, deadline),
     web,
-    serviceNodes,
+    serviceNodes: database === 'sqlite' ? [] : serviceNodes,
     webPorts: await servedPorts(ip, web, closedPorts),
     units: situation.units.filter(isStarted).map(({ id }) => id),
   };

@@ -67,18 +67,22 @@ export function prove(
   return retried(service, (limit) => requests[service](target, limit), stop, deadline);
 }
 
-/** Like `prove`, for the xcatd of a service node, which has to reconnect to the database after a move. */
-export function proveServiceNode(
-  node: ServiceNode,
+/** Like `prove`, for the xcatd of each service node, which has to reconnect to the database after a move. */
+export async function proveServiceNodes(
+  nodes: readonly ServiceNode[] | undefined,
   { ip, extraIps, site }: Pick<ProofTarget, 'ip' | 'extraIps' | 'site'>,
   stop: AbortSignal,
   deadline: Deadline = Deadline.in(patienceMs),
-): Promise<Proof> {
-  const ask = async (): Promise<Answer> => {
+): Promise<Proof[]> {
+  if (!nodes)
+    return [
+      { service: 'service nodes', result: 'skipped', detail: 'the active node has not reported whether there are any' },
+    ];
+  const ask = async (node: ServiceNode): Promise<Answer> => {
     const { fault } = await askServiceNode(node, site.xcatdPort, [ip, ...extraIps]);
     return answer('lsxcatd -d on the service node', fault === undefined, fault);
   };
-  return retried(node.name, ask, stop, deadline);
+  return Promise.all(nodes.map((node) => retried(node.name, () => ask(node), stop, deadline)));
 }
 
 async function retried(

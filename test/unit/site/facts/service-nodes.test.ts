@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { proveServiceNode } from '../../../../lib/failover/drill/proofs';
+import { proveServiceNodes } from '../../../../lib/failover/drill/proofs';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { askServiceNode, locateServiceNodes } from '../../../../lib/site/facts/service-nodes';
 import { unknownSite } from '../../../../lib/xcat/client';
@@ -39,8 +39,9 @@ test('a service node passes only if its xcatd uses the database at a virtual add
 test('a drill waits for a service node to reconnect, and fails if it does not', async (t) => {
   const replies = ['', denial, databaseAt('10.0.0.100')];
   machine(t, { programs: { openssl: () => replies.shift() ?? denial } });
-  const prove = () =>
-    proveServiceNode(sn1, { ip: '10.0.0.100', extraIps: [], site: unknownSite }, new AbortController().signal);
-  t.match(await prove(), { service: 'sn1', result: 'passed' });
-  t.match(await prove(), { service: 'sn1', result: 'failed', detail: /denies requests/ });
+  const prove = (nodes?: (typeof sn1)[]) =>
+    proveServiceNodes(nodes, { ip: '10.0.0.100', extraIps: [], site: unknownSite }, new AbortController().signal);
+  t.match(await prove([sn1]), [{ service: 'sn1', result: 'passed' }]);
+  t.match(await prove([sn1]), [{ service: 'sn1', result: 'failed', detail: /denies requests/ }]);
+  t.match(await prove(), [{ result: 'skipped' }], 'it says so if the service nodes are unknown');
 });
