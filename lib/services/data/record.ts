@@ -90,18 +90,25 @@ export async function recordGenerated(
 }
 
 /**
- * Saves the individual configuration files of services whose configuration xCAT has generated. @throws Failure `storage-*`; system errors.
+ * Saves the individual configuration files of services whose configuration xCAT has generated, and the interfaces of DHCP.
+ * @throws Failure `storage-*`; system errors.
  */
 export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
   for (const name of names) {
     const data = await dataOf(name, roleState);
-    if (!data || existingPaths(data.files).length === 0) continue;
+    // Kea names its interfaces only in a shared file.
+    const hasInterfaces = name === 'dhcpd';
+    if (!data || (!hasInterfaces && existingPaths(data.files).length === 0)) continue;
     const note = await readDataRecord(roleState, name);
     // A file is empty for a moment while xCAT rewrites it.
     const texts = Object.entries(filesOf(data)).map(([path, text]) => [path, text || (note.files?.[path] ?? '')]);
     const files = Object.fromEntries(texts);
-    if (note.madeFor === undefined || JSON.stringify(files) === JSON.stringify(note.files)) continue;
-    await writeDataRecord(roleState, name, note, { ...note, ...(await interfacesIn(files, data, roleState)), files });
+    const areChanged = texts.length > 0 && JSON.stringify(files) !== JSON.stringify(note.files);
+    if (note.madeFor === undefined || !(areChanged || hasInterfaces)) continue;
+    const named = await interfacesIn(files, data, roleState);
+    // An interface that has only lost its link or address must keep its recorded network.
+    if (areChanged || named.interfaces?.some((nic) => !note.interfaces?.includes(nic)))
+      await writeDataRecord(roleState, name, note, { ...note, ...named, files });
   }
 }
 
