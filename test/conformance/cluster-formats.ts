@@ -132,7 +132,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
       ['db', ['db', 'services']],
       ['shareddata', ['shareddata', 'network', 'db', 'services']],
     ] as const) {
-      const interval = { network: 20, services: 20, db: 5, shareddata: 10 }[member];
+      const interval = { network: 5, services: 5, db: 5, shareddata: 10 }[member];
       const died = ['--op-inject', `xcat-${member}_monitor_${interval}000@mn1=7`];
       const { stopped, started } = await simulateAll(node, running, '/root/cib/died.xml', died);
       t.same([stopped, started].map(sorted), [restarted, restarted].map(sorted), `${member} has died`);
