@@ -1,6 +1,7 @@
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { startUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { openRoleState } from '../../role-state/role-state';
 import { catalogue } from '../catalogue';
@@ -25,9 +26,16 @@ export async function startRepaired(
     // An NFS server must not start without the previous node's clients.
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
     if ((await pendingRejection(service, site, limit))?.id === 'config-invalid') continue;
+    if (await isUnmanaged(instance, limit)) return;
     for (const unit of stopped.reverse())
       if (await succeeds(startUnit(unit, limit))) log.info(`started ${unit}, which was down`);
   }
+}
+
+/** Pacemaker goes on monitoring an unmanaged resource, whose administrator may be editing the leases or zones of a stopped server. */
+async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
+  const { stateIfKnown } = await import('../../pacemaker/fencing/node-state.js');
+  return (await stateIfKnown(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
 }
 
 /** Reviews each service that has no problem so far, and returns all problems. */

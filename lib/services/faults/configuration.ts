@@ -40,6 +40,8 @@ export interface Configuration {
   readonly isLost: boolean;
   /** Changes whenever a zone file does. */
   readonly zoneDigest: string;
+  /** A zone file outside the shared data is missing. The other host may have it. */
+  readonly lacksLocalZone: boolean;
 }
 
 const limitMs = 15_000;
@@ -75,12 +77,14 @@ export function serveConfiguration(request: string): string {
   const files: Record<string, string> = {};
   for (const [path, text] of texts)
     if (text !== undefined && isBelow(path, following)) files[path] = decodeLossless(Buffer.from(text, 'latin1'));
+  const zones = service.name === 'named' ? (attempt(() => zoneFiles(site)) ?? []) : [];
   return JSON.stringify({
     files,
     digest: digestOf(files),
     mainFiles,
     isLost: !texts.get(mainFiles[0]?.path ?? others[0] ?? ''),
-    zoneDigest: service.name === 'named' ? digestOf(attempt(() => zoneTimes(site)) ?? []) : '',
+    zoneDigest: digestOf(zones.map((path) => attempt(() => statSync(path).ctimeMs))),
+    lacksLocalZone: zones.some((path) => !isBelow(path, following) && !existsSync(path)),
   } satisfies Configuration);
 }
 
@@ -106,11 +110,10 @@ export function isIscDhcpd({ name, units: [unit = ''] }: ServiceInstance): boole
   return name === 'dhcpd' && !unit.includes('kea');
 }
 
-function zoneTimes(site: SiteTable): (number | undefined)[] {
+function zoneFiles(site: SiteTable): string[] {
   const files = readNamedConf(site);
   const zones = zonesIn(files).filter(({ isPrimary }) => isPrimary);
-  const paths = [...zones.flatMap(({ file }) => file ?? []), ...zoneIncludes(zones, files)];
-  return paths.map((path) => attempt(() => statSync(path).ctimeMs));
+  return [...zones.flatMap(({ file }) => file ?? []), ...zoneIncludes(zones, files)];
 }
 
 function digestOf(value: object): string {

@@ -65,7 +65,7 @@ async function configurationFault(
   if (service.name !== 'named') return undefined;
   const isZone = badZone.test(problem.message) || badZone.test(await lastRunText(service.units[0] ?? '', deadline));
   const zone = isZone ? await zoneError(current, deadline) : undefined;
-  return zone === undefined ? undefined : rejectedZone(zone);
+  return zone === undefined || (current.lacksLocalZone && missingHere.test(zone)) ? undefined : rejectedZone(zone);
 }
 
 /** Returns the sign that a configuration names the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */

@@ -3,10 +3,15 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { findProcesses } from '../../../lib/host/programs/processes';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { Failure } from '../../../lib/ocf/failure';
+import { roleStateIn } from '../../../lib/role-state/role-state';
 import { afterUnitStart } from '../../../lib/services/actions/review-config';
 import { saveChanges } from '../../../lib/services/data/save-state';
+import { sharedFault } from '../../../lib/services/faults/shared-fault';
 import { xcatdTitles } from '../../../lib/services/xcatd/service';
 import { serviceFacts } from '../../../lib/site/facts/host';
+import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program } from './machine';
 
 // Faults of the shared data and of the host. The console server stands for every service that has a configuration.
@@ -22,7 +27,7 @@ const rejected = { code: 190, reason: /^\[config-rejected\] conserver is down: \
 const denial = { code: 1, stderr: 'Error: Permission denied for request' };
 
 /** A node with the started resource. `world` is what a test may change. */
-async function node(t: Test) {
+async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
   const world = {
     isHostBroken: false,
     unitState: '',
@@ -47,6 +52,7 @@ async function node(t: Test) {
     },
     programs: {
       ...Object.fromEntries(['makehosts', 'makeconservercf', 'mkdir', 'cp'].map((name) => [name, () => ''])),
+      ...programs,
       lsxcatd: () => world.lsxcatd,
       tabdump: ([table]) =>
         table === 'policy'
@@ -216,6 +222,35 @@ test('a unit that was stopped by hand is started by the deep monitor, and fails 
     t.match(await run('monitor', 10), { code });
     mn1.refuse('systemctl start apache2.service');
   }
+});
+
+test('a unit that was stopped by hand stays down while its resource is unmanaged', async (t) => {
+  let isManaged = false;
+  const { mn1, world, run } = await node(t, {
+    crm_mon: () => `<resources><resource id="xcat-services" managed="${isManaged}"/></resources>`,
+  });
+  world.unitState = 'ActiveState=inactive\n';
+  mn1.systemd.end('apache2');
+  await run('monitor');
+  await run('monitor', 10);
+  t.notOk(mn1.systemd.running().includes('apache2'));
+  isManaged = true;
+  t.strictSame(await run('monitor', 10), success);
+});
+
+test('a missing zone file is a fault of the shared data only if its directory is shared', async (t) => {
+  const stdout =
+    'zone lab/IN: loading from master file failed: file not found\nzone lab/IN: not loaded due to errors.\n';
+  await node(t, { 'named-checkconf': ([option]) => (option === '-z' ? { code: 1, stdout } : undefined) });
+  const faultWith = async (zoneFile: string) => {
+    writeFileSync('/etc/named.conf', `zone "lab" { type master; file "${zoneFile}"; };`);
+    const problem = new Failure('dns-silent', 'SERVFAIL');
+    const site = siteOf([{ key: 'master', value: '10.0.0.1' }]);
+    const roleState = roleStateIn('/shared', Deadline.in(60_000));
+    return (await sharedFault({ name: 'named', units: ['named'] }, problem, site, roleState))?.id;
+  };
+  t.equal(await faultWith('/var/named/db.lab'), 'zone-rejected');
+  t.equal(await faultWith('/srv/zones/db.lab'), undefined);
 });
 
 test('a port in the site table that its server does not use yet only degrades the resource', async (t) => {
