@@ -66,9 +66,10 @@ for (const [name, row] of rows) {
     const { code, stdout } = await shell(node, row.command);
     t.equal(code, single?.code, 'the exit code is the same', { stdout });
     await runMonitors(site, node);
-    if (row.isRecovered) await waitIdle(site);
+    if (row.recoveryRestarts) await waitIdle(site);
     await servesAllBut(t, node, site.lab.vip, row.breaks ?? []);
-    const others = (await interruptions()).filter((unit) => !single?.interrupted.includes(unit));
+    const expected = [...(single?.interrupted ?? []), ...(row.recoveryRestarts ?? [])];
+    const others = (await interruptions()).filter((unit) => !expected.includes(unit));
     t.strictSame(others, [], 'no other service is interrupted');
     if (row.reported) t.match(await status(node), row.reported, 'status gives the cause');
     if (!t.passing()) t.comment(await status(node));
@@ -81,7 +82,7 @@ for (const [name, row] of rows) {
     }
     t.strictSame(site.holders(), [node.name], 'the management node has not moved');
     const failures = await countedFailures(node);
-    if (!row.isRecovered) t.strictSame(failures, [], 'no failure counts towards a move');
+    if (!row.recoveryRestarts) t.strictSame(failures, [], 'no failure counts towards a move');
     if (failures.length > 0) await node.run(['crm_resource', '--cleanup']).then(() => waitIdle(site));
   });
 }

@@ -12,8 +12,8 @@ export interface Row {
   readonly breaks?: readonly Offer[];
   /** What `xcatha-setup status` says until the repair. */
   readonly reported?: RegExp;
-  /** The cluster cannot tell this from a crash, so it counts a failure and starts the service again. */
-  readonly isRecovered?: boolean;
+  /** The exception to the rule: an xcatd that stays stopped counts as failed, and these other units restart with it. */
+  readonly recoveryRestarts?: readonly string[];
   /** The stand-in lacks the command, or ignores the setting. */
   readonly needsRealXcat?: boolean;
 }
@@ -75,7 +75,7 @@ const commands: Readonly<Record<string, Row>> = {
     command: 'systemctl stop xcatd',
     repair: 'systemctl start xcatd',
     breaks: ['xcat', 'tftp'],
-    isRecovered: true,
+    recoveryRestarts: ['conserver-server'],
   },
   'stop-dhcp': {
     command: 'systemctl stop isc-dhcp-server',
@@ -105,6 +105,7 @@ const mistakes: Readonly<Record<string, Row>> = {
     command: 'mv /root/.xcat/client-cred.pem /root/.xcat/old.pem',
     repair: 'mv /root/.xcat/old.pem /root/.xcat/client-cred.pem',
     breaks: ['xcat'],
+    reported: /client-cred\.pem is missing/,
   },
   'closed-install': { command: 'chmod 700 /install/', repair: 'chmod 755 /install/', breaks: ['http'] },
   // As by configuration management, whose template has the host's own name.
