@@ -1,22 +1,18 @@
 import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
-import { waitUntil } from '../lab/processes';
+import { waitFor, waitUntil } from '../lab/processes';
 import { liveIn } from './lived-in';
 import { serviceUnits } from './names';
 import { countedFailures, runMonitors } from './ordinary-day/monitors';
 import { missingOffers, type Offer, offers } from './ordinary-day/offers';
-import { type Row, selectRows } from './ordinary-day/rows';
+import { preamble, type Row, selectRows } from './ordinary-day/rows';
 import { Site } from './site';
 
 // What works on a single host works on the pair, and a mistake costs no more than it would there. Each row runs before the set-up and
 // after it. ROWS=new-hosts,dhcpd-typo selects rows.
 setFileTimeout(3_600_000);
 const rows = selectRows(process.env.ROWS, Boolean(process.env.LAB_XCAT));
-
-const preamble = `exec 2>&1; . /etc/profile.d/xcat.sh; mkdir -p /shared/saved; cd /shared/saved; set -e
-save() { cp --dereference "$@" .; }
-restore() { for file; do cat "$(basename "$file")" >"$file"; done; }`;
 
 /** The exit code of a row's command, and the units that were stopped or restarted before its repair. */
 interface Cost {
@@ -71,14 +67,14 @@ for (const [name, row] of rows) {
     const expected = [...(single?.interrupted ?? []), ...(row.recoveryRestarts ?? [])];
     const others = (await interruptions()).filter((unit) => !expected.includes(unit));
     t.strictSame(others, [], 'no other service is interrupted');
-    if (row.reported) t.match(await status(node), row.reported, 'status gives the cause');
+    if (row.reported) await t.resolves(waitReported(node, row.reported, true), 'status gives the cause');
     if (!t.passing()) t.comment(await status(node));
 
     const active = site.lab.node(site.holders()[0] ?? node.name);
     await repair(t, active, site.lab.vip, row);
     if (row.reported) {
       await runMonitors(site, active);
-      t.notMatch(await status(active), row.reported, 'the repair clears the report');
+      await t.resolves(waitReported(active, row.reported, false), 'the repair clears the report');
     }
     t.strictSame(site.holders(), [node.name], 'the management node has not moved');
     const failures = await countedFailures(node);
@@ -93,6 +89,15 @@ function shell(node: LabNode, script: string): ReturnType<LabNode['exec']> {
 
 async function status(node: LabNode): Promise<string> {
   return (await node.exec(['xcatha-setup', 'status'], { timeoutMs: 120_000 })).stdout;
+}
+
+/** Waits, because the report may come from a monitor of depth 0, which keeps its interval. */
+function waitReported(node: LabNode, cause: RegExp, isReported: boolean): Promise<unknown> {
+  return waitFor(
+    () => status(node),
+    (text) => cause.test(text) === isReported,
+    `status ${isReported ? 'shows' : 'no longer shows'} ${cause}`,
+  );
 }
 
 async function repair(t: Test, node: LabNode, address: string, row: Row): Promise<void> {

@@ -1,7 +1,7 @@
 import { image } from '../netboot';
 import type { Offer } from './offers';
 
-/** A command or a mistake of an administrator. The scripts run in bash, and can use `save FILE...` and `restore FILE...`. */
+/** A command or a mistake of an administrator. The scripts run in bash, with the functions of `preamble`. */
 export interface Row {
   readonly command: string;
   /** Returns the site to its previous state. */
@@ -18,13 +18,16 @@ export interface Row {
   readonly needsRealXcat?: boolean;
 }
 
+/** `restart` resets systemd's limit of five starts in ten seconds, because the rows follow each other faster than a person types. */
+export const preamble = `exec 2>&1; . /etc/profile.d/xcat.sh; mkdir -p /shared/saved; cd /shared/saved; set -e
+save() { cp --dereference "$@" .; }
+restore() { for file; do cat "$(basename "$file")" >"$file"; done; }
+restart() { systemctl reset-failed "$1" || true; systemctl restart "$1"; }`;
+
 const dhcpdConf = '/etc/dhcp/dhcpd.conf';
 const namedConf = '/etc/bind/named.conf';
-const restartDhcp = 'systemctl restart isc-dhcp-server';
-const restoreDhcp = `restore ${dhcpdConf}; ${restartDhcp}`;
-/** The rows follow each other faster than systemd's limit on starts allows. */
-const restartDns = 'systemctl reset-failed named; systemctl restart named';
-const restoreDns = `restore ${namedConf}; ${restartDns}`;
+const restoreDhcp = `restore ${dhcpdConf}; restart isc-dhcp-server`;
+const restoreDns = `restore ${namedConf}; restart named`;
 
 /** From xCAT's admin guide and FAQ. */
 const commands: Readonly<Record<string, Row>> = {
@@ -39,7 +42,7 @@ const commands: Readonly<Record<string, Row>> = {
   },
   makeconservercf: { command: 'makeconservercf' },
   'restore-table': { command: 'tabdump site >site.csv; tabrestore site.csv' },
-  'restart-xcatd': { command: 'systemctl restart xcatd' },
+  'restart-xcatd': { command: 'restart xcatd' },
   'reload-servers': { command: 'systemctl daemon-reload; systemctl reload named apache2' },
   restartxcatd: { command: 'restartxcatd', needsRealXcat: true },
   rescanplugins: { command: 'rescanplugins; tabprune auditlog -a', needsRealXcat: true },
@@ -63,13 +66,13 @@ const commands: Readonly<Record<string, Row>> = {
   'new-dhcp': { command: `save ${dhcpdConf}; makedhcp -n; makedhcp -a`, repair: restoreDhcp, breaks: ['own host'] },
   'web-port': {
     command: `save /etc/apache2/ports.conf; chdef -t site httpport=8080
-      sed -i 's/^Listen 80$/Listen 8080/' /etc/apache2/ports.conf; systemctl restart apache2`,
-    repair: 'chdef -t site httpport=80; restore /etc/apache2/ports.conf; systemctl restart apache2',
+      sed -i 's/^Listen 80$/Listen 8080/' /etc/apache2/ports.conf; restart apache2`,
+    repair: 'chdef -t site httpport=80; restore /etc/apache2/ports.conf; restart apache2',
     breaks: ['http'],
   },
   'install-port': {
-    command: 'chdef -t site xcatiport=3012; systemctl restart xcatd',
-    repair: 'chdef -t site xcatiport=3002; systemctl restart xcatd',
+    command: 'chdef -t site xcatiport=3012; restart xcatd',
+    repair: 'chdef -t site xcatiport=3002; restart xcatd',
   },
   'stop-xcatd': {
     command: 'systemctl stop xcatd',
@@ -119,14 +122,14 @@ const mistakes: Readonly<Record<string, Row>> = {
     repair: 'restore /etc/resolv.conf',
   },
   'web-typo': {
-    command: 'echo Alais /a /b >/etc/apache2/conf-enabled/site.conf; systemctl restart apache2',
-    repair: 'rm -f /etc/apache2/conf-enabled/site.conf; systemctl restart apache2',
+    command: 'echo Alais /a /b >/etc/apache2/conf-enabled/site.conf; restart apache2',
+    repair: 'rm -f /etc/apache2/conf-enabled/site.conf; restart apache2',
     fails: true,
     breaks: ['http'],
   },
   'zone-typo': {
-    command: `save /etc/bind/lab.zone; echo mail IN A 10.88.0 >>/etc/bind/lab.zone; ${restartDns}`,
-    repair: `restore /etc/bind/lab.zone; ${restartDns}`,
+    command: 'save /etc/bind/lab.zone; echo mail IN A 10.88.0 >>/etc/bind/lab.zone; restart named',
+    repair: 'restore /etc/bind/lab.zone; restart named',
     breaks: ['own zone'],
   },
   'named-typo-unloaded': {
@@ -141,14 +144,14 @@ const mistakes: Readonly<Record<string, Row>> = {
     reported: /policy/,
   },
   'dhcpd-typo': {
-    command: `save ${dhcpdConf}; echo 'host scanner { fixed-address 10.88.0.74 }' >>${dhcpdConf}; ${restartDhcp}`,
+    command: `save ${dhcpdConf}; echo 'host scanner { fixed-address 10.88.0.74 }' >>${dhcpdConf}; restart isc-dhcp-server`,
     repair: `grep scanner ${dhcpdConf}; ${restoreDhcp}`,
     fails: true,
     breaks: ['dhcp', 'own host'],
     reported: /dhcpd\.conf\D+\d+/,
   },
   'named-typo': {
-    command: `save ${namedConf}; echo 'acl lab { 10.88.0.70 };' >>${namedConf}; systemctl restart named`,
+    command: `save ${namedConf}; echo 'acl lab { 10.88.0.70 };' >>${namedConf}; restart named`,
     repair: `grep 'acl lab' ${namedConf}; ${restoreDns}`,
     fails: true,
     breaks: ['dns', 'own zone'],
@@ -162,10 +165,10 @@ const mistakes: Readonly<Record<string, Row>> = {
   },
   // The BMC does not answer, so each rpower keeps its connection.
   'busy-xcatd': {
-    command: `chdef -t site xcatmaxconnections=10; chtab key=ipmi passwd.username=lab passwd.password=lab; systemctl restart xcatd
+    command: `chdef -t site xcatmaxconnections=10; chtab key=ipmi passwd.username=lab passwd.password=lab; restart xcatd
       systemd-run --unit=load --collect -E PATH -E HOME -E XCATROOT sh -c 'yes cn1 | xargs -P 60 -I NODE rpower NODE stat'
       until [ $(ss -Ht state established dport = :3001 | wc -l) -ge 50 ]; do sleep 1; done`,
-    repair: 'systemctl stop load; chtab key=xcatmaxconnections site.value=64; systemctl restart xcatd',
+    repair: 'systemctl stop load; chtab key=xcatmaxconnections site.value=64; restart xcatd',
     breaks: ['xcat'],
     needsRealXcat: true,
   },
