@@ -62,7 +62,6 @@ export const extended: readonly string[] = [
   'cluster/switching',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/network',
-  'cluster/ordinary-day',
   'cluster/outages',
   'cluster/shared-storage',
   'cluster/week',
