@@ -91,10 +91,10 @@ test('xcatd dies until both nodes are banned: it is retried', async (t) => {
 test('xcatd stops cleanly although a child process is suspended', async (t) => {
   const active = await site.waitActive();
   const invocation = () => active.run(['systemctl', 'show', '--value', '--property=InvocationID', 'xcatd']);
+  const before = (await invocation()).trim();
   // The child process sets its title shortly after xcatd starts answering.
   const stopOne = ['pkill', '-STOP', '--oldest', '--full', '^xcatd: install monitor'];
   await waitUntil(async () => (await active.exec(stopOne)).code === 0, limitMs, "xcatd's install monitor runs");
-  const before = (await invocation()).trim();
   await active.run(['crm_resource', '--fail', '--resource', 'xcat-services', '--node', active.name]);
   await waitUntil(async () => (await invocation()).trim() !== before, limitMs, 'xcatd is stopped');
   const log = await active.run(['journalctl', '--no-pager', `INVOCATION_ID=${before}`]);
