@@ -19,7 +19,7 @@ function start(t: Test, line: string) {
   const read = (name: string) => readFileSync(join(directory, name), 'utf8');
   writeFileSync(join(directory, 'logger'), '#!/bin/sh\nexec cat >>"$(dirname "$0")/syslog"\n', { mode: 0o755 });
   const RUN = [process.execPath, join(__dirname, 'driven-command.js'), directory].map(shellWord).join(' ');
-  const env = { PATH: `${directory}:/usr/bin:/bin`, RUN };
+  const env = { PATH: `${directory}:/usr/bin:/bin`, HA_RSCTMP: directory, RUN };
   const child = spawn('sh', ['-c', line.replace('driven', RUN)], {
     cwd: join(directory, 'install'),
     detached: true,
