@@ -1,4 +1,4 @@
-import tap, { setTimeout as setFileTimeout, test } from 'tap';
+import tap, { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { type Bmcs, bmcPassword, type LabNode } from '../lab';
 import { waitFor } from '../lab/processes';
@@ -9,7 +9,7 @@ import { freshSite, limit, type } from './restore';
 import type { Site } from './site';
 
 // A pair as the quick start sets it up, with the real fence_ipmilan. fence_lab stands in for a PDU.
-setFileTimeout(1_800_000);
+tap.setTimeout(1_800_000);
 
 let site: Site;
 let bmcs: Bmcs;
