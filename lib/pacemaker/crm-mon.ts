@@ -212,6 +212,7 @@ function failCount({ attributes, parent }: XmlElement): FailCount {
 export function fencingEvents(root: XmlElement): FencingEvent[] {
   return descendants(root, 'fence_event').map(({ attributes }) => {
     const { target = '', action = '', status = '', delegate = '', client = '', completed = '' } = attributes;
-    return { target, action, status, by: delegate, client: client.replace(/\.\d+$/, ''), at: completed };
+    // With --tag, stonith_admin 2.1 calls itself (null).TAG.
+    return { target, action, status, by: delegate, client: client.replace(/^\(null\)\.|\.\d+$/g, ''), at: completed };
   });
 }

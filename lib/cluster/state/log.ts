@@ -110,7 +110,7 @@ const notices: readonly (readonly [Notice['what'], RegExp])[] = [
   ['joined', /^Node (\S+) state is now member/],
   ['lost', /^Node (\S+) state is now lost/],
   ['unclean', /^Cluster node (\S+) will be fenced: (.*)/],
-  ['fenced', /^Peer (\S+) was terminated \((\w+)\) by (.+?) on behalf of ([^.@: ]+)/],
+  ['fenced', /^Peer (\S+) was terminated \((\w+)\) by (.+?) on behalf of (?:\(null\)\.)?([^.@: ]+)/],
   ['leaving', /^Setting shutdown\[(\S+)\].*: .* -> [1-9]/],
   ['standby', /^Setting standby\[(\S+)\].*: .* -> (?:on|true)\b/],
   // pingd is the attribute that an older release or the site itself has configured.

@@ -1,22 +1,22 @@
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../access';
-import { descendants } from '../cib';
+import { childrenOf, descendants } from '../cib';
 import { readFencing } from './topology';
 
-// If the CIB manager restarts just as another node dies, that node's state loses the attribute `expected`. The scheduler then takes the node
+// If the CIB manager restarts just as another node dies, that node's state is lost, and recreated as "expected down". The scheduler takes it
 // for cleanly offline, and ignores `terminate` too. Only a request to the fencer has it fenced.
 
 /**
- * Has an absent node fenced through its fencing levels, unless the cluster has its state on record: "down" after a clean shutdown or a
- * fencing, "member" while the scheduler is about to fence it. Returns whether the fencer was asked; only its history tells the result.
+ * Has an absent node fenced through its fencing levels, unless the CIB still has its resource history: then it has shut down
+ * cleanly, or the scheduler is about to fence it. Returns whether the fencer was asked; only its history tells the result.
  * Never throws.
  */
 export async function fenceIfForgotten(node: string, deadline: Deadline, announce: () => void): Promise<boolean> {
   const cib = await queryCib({ deadline }).catch(() => undefined);
   if (!cib?.configuration.parent) return false;
   const states = descendants(cib.configuration.parent, 'node_state');
-  if (states.some(({ attributes }) => attributes.uname === node && attributes.expected !== undefined)) return false;
+  if (states.some((state) => state.attributes.uname === node && childrenOf(state, 'lrm').length > 0)) return false;
   const { reboots, timeoutMs } = readFencing(cib);
   announce();
   const args = [reboots ? '--reboot' : '--fence', node, '--timeout', String(Math.ceil(timeoutMs / 1000))];

@@ -25,7 +25,7 @@ interface Peer {
   readonly maintenance?: boolean;
   /** Whether it is online at each call of crm_mon; the last value stays. */
   readonly online?: readonly boolean[];
-  /** Its node state lacks `expected`, which is "down" otherwise. */
+  /** Its node state has no resource history. */
   readonly isForgotten?: boolean;
   readonly nodeMaintenance?: boolean;
   readonly hasQuorum?: boolean;
@@ -53,7 +53,8 @@ async function takeOver(t: Test, peer: Peer) {
       `<cib><configuration><crm_config><cluster_property_set id="options">
         <nvpair name="stonith-action" value="${peer.stonithAction ?? 'reboot'}"/>
       </cluster_property_set></crm_config><nodes/><resources/><constraints/></configuration>
-      <status><node_state uname="mn1" expected="member"/><node_state uname="mn2" ${peer.isForgotten ? '' : 'expected="down"'}/></status></cib>`,
+      <status><node_state uname="mn1" expected="member"><lrm/></node_state>
+      <node_state uname="mn2" expected="down">${peer.isForgotten ? '' : '<lrm/>'}</node_state></status></cib>`,
     journalctl: () =>
       peer.logged
         ?.map(([ago, text]) => `${(Date.now() / 1000 - ago).toFixed(6)} mn1 pacemaker-fenced[7]:  notice: ${text}\n`)

@@ -42,6 +42,16 @@ test('fencing by an administrator explains a move, but old or failed fencing doe
   t.equal(lastMove(history, [{ ...fenced, status: 'failed' }], 'mn1')?.from, undefined);
 });
 
+test('a fencing that a start has requested is attributed to its agent', async (t) => {
+  const mon = recorded('crm_mon-fenced.xml').replace(/client="[^"]*"/g, 'client="(null).xcat-shareddata.6659"');
+  const move = lastMove(
+    operations(await parseCib(recorded('cib-fenced.xml'))),
+    (await parseSituation(mon)).fencing,
+    'mn1',
+  );
+  t.match(move?.why, /: xcat-shareddata asked for it$/);
+});
+
 test('stonith_admin --confirm is not given as the cause of a move', async (t) => {
   const lost = { what: 'lost', subject: 'mn2', at: at - 1800, exact: true } as const;
   const move = lastMove([operation('mn1', 'start', at)], [{ ...fenced, by: 'a human' }], 'mn1', [lost]);
