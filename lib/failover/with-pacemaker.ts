@@ -171,6 +171,8 @@ export function waitingText(situation: Situation): string {
   const texts = situation.allResources
     .filter(isInTransition)
     .map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
+  const attempt = situation.fencing.find(({ status }) => status === 'pending');
+  if (attempt) texts.push(`an attempt to fence ${attempt.target} is still under way`);
   return unfencedTexts(situation)[0] ?? (texts.join(', ') || 'waiting for the cluster');
 }
 

@@ -18,3 +18,9 @@ test('a move that waits for fencing names the node and suggests stonith_admin --
     /^mn2 has failed and is not yet fenced: .*stonith_admin --confirm mn2$/,
   );
 });
+
+test('after a confirmation, a move names the fencing attempt that it still waits for', async (t) => {
+  const history = '<fence_history><fence_event target="mn1" action="off" status="pending"/></fence_history>';
+  const { situation } = await clusterOf({ mon: (text) => text.replace('</resources>', `$&${history}`) });
+  t.equal(waitingText(situation), 'an attempt to fence mn1 is still under way');
+});
