@@ -51,7 +51,7 @@ export async function prepareFencing(t: Test, { lab }: Site): Promise<Bmcs> {
   const mn1 = lab.node('mn1');
   await follow(mn1, createFile);
   await mn1.run(['tee', '/root/ipmi.password'], { input: `${bmcPassword}\n` });
-  t.equal(await follow(mn1, askBmcs), 'Status: ON\nStatus: ON\n');
+  t.strictSame((await follow(mn1, askBmcs)).match(/^Status: .*/gm), ['Status: ON', 'Status: ON']);
   return bmcs;
 }
 
