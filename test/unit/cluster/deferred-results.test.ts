@@ -1,0 +1,13 @@
+import { test } from 'tap';
+import { deferredResults } from '../../../lib/cluster/state/deferred-results';
+import { parseCib } from '../../../lib/pacemaker/cib';
+
+test('the degraded attribute of a monitor whose interval has changed is ignored', async (t) => {
+  const cib = await parseCib(`<cib><configuration><resources><primitive id="xcat-network"><operations>
+      <op name="monitor" interval="5s"/><op name="monitor" interval="1min"/>
+    </operations></primitive></resources></configuration><status><node_state uname="mn1">
+      <nvpair name="xcatha-degraded-xcat-network-20000" value="former"/>
+      <nvpair name="xcatha-degraded-xcat-network-60000" value="current"/>
+    </node_state></status></cib>`);
+  t.strictSame(deferredResults(cib), [{ resource: 'xcat-network', node: 'mn1', reason: 'current' }]);
+});
