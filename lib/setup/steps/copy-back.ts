@@ -22,11 +22,11 @@ import {
 } from '../../steps/local-copy';
 import { localSpaceProblem } from '../../steps/local-space';
 import { outageText, sizeText, totalSize } from '../../steps/space';
-import { type RemovalContext, type RemovalStep, StepPlan } from '../../steps/step';
+import { type RemovalContext, type RemovalStep, type StepIo, StepPlan } from '../../steps/step';
 import { listLocal } from '../../steps/switch/covered';
 import { patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
 import { attachedSet } from '../../xcat/attached';
-import { isListed } from '../../xcat/records/listings';
+import { forgetListings, isListed, uncollectedFiles } from '../../xcat/records/listings';
 import { isMerged, switchedPlaces, writersIn } from './late-files';
 
 const smallMs = 15_000;
@@ -64,6 +64,11 @@ export const preCopyBack: RemovalStep = {
     const shortage = await localSpaceProblem(attachments);
     if (shortage) throw new Error(shortage);
     const switched = await switchedBy(context);
+    // An earlier listing would have everything merged that this node has written since, as while it was passive.
+    dropListings(
+      attachments.filter((one) => attachmentState(one) === 'attached'),
+      work,
+    );
     for (const one of switched.attachments)
       if (isMerged(one.path, context) && !isListed(one.path)) await listLocal(one);
     await requireNoWriters(writersIn(switched), patienceMs.afterCopy, work);
@@ -71,6 +76,14 @@ export const preCopyBack: RemovalStep = {
       throw new Error('the management node has moved or restarted during the copy');
   },
 };
+
+function dropListings(attachments: readonly Attachment[], { warn }: StepIo): void {
+  for (const { path } of attachments) {
+    const files = uncollectedFiles(path);
+    if (files !== undefined) warn(`never copied to the shared data, and kept only with the old local files: ${files}`);
+    forgetListings([path]);
+  }
+}
 
 /** The paths of the data set, without the directories that only DNS, DHCP and the consoles use. */
 async function switchedBy({ attachments, manifest, database }: RemovalContext) {
@@ -135,6 +148,11 @@ export const copyBack: RemovalStep = {
     let copied = await writeCopyProgress({ ...known, claim });
     const attached = attachments.find((attachment) => attachmentState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
+    // With a stopped group there was no pre-copy to drop what the set-up has left.
+    dropListings(
+      attachments.filter(({ path }) => uncollectedFiles(path) !== undefined),
+      work,
+    );
     // No node will take this data over again, so the reserved space is not needed.
     await removeRecord(reserveDirectory(directory));
     for (const { path, source } of attachments) {

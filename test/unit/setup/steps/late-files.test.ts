@@ -3,10 +3,11 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { reportLateFiles } from '../../../../lib/daemons/late-files';
 import { visibleTree } from '../../../../lib/host/storage/local-tree';
+import { preCopyBack } from '../../../../lib/setup/steps/copy-back';
 import { collectLateFiles, lateFiles, mergeBack, mergedPaths } from '../../../../lib/setup/steps/late-files';
 import { Journal } from '../../../../lib/site/journal';
 import { swapIntoPlace } from '../../../../lib/steps/local-copy';
-import { listLocal, mergeIntoShared } from '../../../../lib/steps/switch/covered';
+import { listLocal, localChangesText, mergeIntoShared } from '../../../../lib/steps/switch/covered';
 import { ignoreInCopies, recordListing } from '../../../../lib/steps/switch/listing';
 import { listedSides, uncollectedFiles } from '../../../../lib/xcat/records/listings';
 import { filesIn, startWriter, switchedPath, withoutPatience } from '../../steps/switch/support';
@@ -196,4 +197,20 @@ test('the database is never merged, not even a part of it in a share', async (t)
   const attachments = ['/install', '/etc/xcat', ...shares].map((path) => ({ path, source: `/shared${path}` }));
   const context = sampleContext(join(t.testdir(), 'journal.json'), { attachments, shares });
   t.strictSame(await mergedPaths(context), ['/install', '/srv/jobs']);
+});
+
+test('a removal does not merge local changes that were made before it began', async (t) => {
+  const { job, link, attachment, path, context, io } = await firstNode(t);
+  job('printf stale >file');
+  link();
+  for (const [module, name, result] of [
+    ['steps/copy', 'preCopy', undefined],
+    ['steps/local-space', 'localSpaceProblem', undefined],
+    ['shared-data/owner', 'readOwner', undefined],
+    ['pacemaker/access', 'queryCib', undefined],
+    ['cluster/state/followers', 'registeredUnits', []],
+  ] as const)
+    t.intercept(require(`../../../../lib/${module}`), name, { value: () => result });
+  await preCopyBack.run({ ...io, context: { ...context, manifest: { paths: [path] } } } as never);
+  t.equal(await localChangesText(attachment), undefined);
 });
