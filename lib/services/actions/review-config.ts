@@ -7,14 +7,9 @@ import { openRoleState, type RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue } from '../catalogue';
 import { readAccepted, saveAccepted } from '../faults/accepted-config';
-import {
-  type Configuration,
-  configurationError,
-  isIscDhcpd,
-  readConfiguration,
-  zoneError,
-} from '../faults/configuration';
+import { type Configuration, configurationError, readConfiguration, zoneError } from '../faults/configuration';
 import { clearFailedStarts } from '../faults/failed-starts';
+import { isLoaded } from '../faults/loaded-config';
 import { isTolerable, note, notesOf } from '../faults/notes';
 import { rejectedZone } from '../faults/shared-fault';
 import { latestSite, recallRunning, running } from '../running';
@@ -56,7 +51,7 @@ export async function afterUnitStart(unit: string): Promise<void> {
   }
 }
 
-/** For the deep monitor. The checkers run only after a change, and while they object. Never throws. */
+/** For the deep monitor. The checkers run only after a change, and until it is accepted. Never throws. */
 export async function reviewConfiguration(
   service: ServiceInstance,
   site: SiteTable,
@@ -72,11 +67,13 @@ export async function reviewConfiguration(
     // A checker that ran out of time has not accepted anything.
     if (problem?.id === 'config-invalid' || deadline.passed()) return problem;
     const roleState = await openRoleState(node, deadline);
-    // The other servers can reload their files, which no hook notices.
-    if (roleState && !(isIscDhcpd(service) && (await readAccepted(service, roleState))))
-      await saveAccepted(service, current, roleState);
+    const accepted = roleState && (await readAccepted(service, roleState));
+    const isEdited = accepted !== undefined && accepted.digest !== current.digest;
+    // No hook notices a reload. named reloads without a zone that it cannot read, but may not start without it.
+    const isAccepted = !isEdited || (!problem && (await isLoaded(service, current, deadline)));
+    if (roleState && isAccepted) await saveAccepted(service, current, roleState);
     if (replaced && replaced.digest !== current.digest) note(instance, name, { replaced: undefined });
-    if (!problem) note(instance, name, { reviewed: current.digest + current.zoneDigest });
+    if (isAccepted && !problem) note(instance, name, { reviewed: current.digest + current.zoneDigest });
     return problem;
   } catch (error) {
     log.warning(`the configuration of ${name} was not checked and saved: ${messageOf(error)}`);

@@ -44,15 +44,14 @@ export async function startOrFallBack(
     return await startService(service, site, 'asItIs', { ...retry, isFutile });
   } catch (error) {
     try {
-      const started =
-        fault?.id !== 'zone-rejected' && (await startOnAccepted(service, messageOf(fault ?? error), conditions));
+      const started = await startOnAccepted(service, messageOf(fault ?? error), conditions);
       if (started) return started;
     } catch (again) {
       context.log.warning(
         `${service.name} does not start on its last accepted configuration either: ${messageOf(again)}`,
       );
-      // So the edit is not the cause.
-      throw error;
+      // So the edit is not the cause. The zone data still may be, because it never falls back.
+      if (fault?.id !== 'zone-rejected') throw error;
     }
     throw fault ?? error;
   }

@@ -8,6 +8,7 @@ import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
 import { run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
+import { notAttached } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
@@ -27,6 +28,7 @@ import { iscConfigurations } from '../dhcp/isc-conf';
 import { kea } from '../dhcp/kea';
 import { namedConfigurations } from '../dns/main-files';
 import { readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
+import { running } from '../running';
 import type { ServiceInstance } from '../selection';
 
 /** The files that configure a service and follow the active node. Leases and zone data are not among them. */
@@ -34,6 +36,8 @@ export interface Configuration {
   /** The texts by path. */
   readonly files: Readonly<Record<string, string>>;
   readonly digest: string;
+  /** When the last of the files changed, in ms since the epoch. */
+  readonly changedAt: number;
   /** The main file of each DNS or DHCP daemon. */
   readonly mainFiles: readonly ServerFile[];
   /** The service's main file is missing or empty, as after an xCAT command that was cut off. */
@@ -48,7 +52,7 @@ const limitMs = 15_000;
 
 /**
  * Reads a service's configuration in a child process, because the storage may hang. Returns undefined if the service has none on the
- * shared directory, or it cannot be read. @throws Failure `storage-*`.
+ * shared directory, or it is detached or cannot be read. @throws Failure `storage-*`.
  */
 export async function readConfiguration(
   service: ServiceInstance,
@@ -59,7 +63,19 @@ export async function readConfiguration(
   if (directory === undefined || !catalogue[service.name].generator) return undefined;
   const command = selfCommand(['read-config', JSON.stringify([{ name: service.name, units: service.units }, site])]);
   const { stdout } = await sharedStorage(directory, deadline, limitMs).run(command);
-  return jsonValue(stdout) as Configuration | undefined;
+  const found = jsonValue(stdout) as Configuration | undefined;
+  return found && !isDetached(found, directory) ? found : undefined;
+}
+
+/** Whether a lost mount or link has uncovered this node's own version of a file. */
+function isDetached({ files, mainFiles }: Configuration, directory: string): boolean {
+  const ofServices = running.resources().flatMap((resource) => running.recall(resource)?.attachedDirectories ?? []);
+  // A directory that is a symbolic link is attached at its target, and its source has the link's name.
+  const lost = notAttached([...ofServices, ...currentAttachments()]).flatMap(({ path, source }) => [
+    path,
+    source.slice(directory.length),
+  ]);
+  return [...Object.keys(files), ...mainFiles.map(({ path }) => path)].some((path) => isBelow(path, lost));
 }
 
 /** The main function of that child. Throws system errors. */
@@ -81,6 +97,7 @@ export function serveConfiguration(request: string): string {
   return JSON.stringify({
     files,
     digest: digestOf(files),
+    changedAt: Math.max(0, ...Object.keys(files).map((path) => statSync(path).ctimeMs)),
     mainFiles,
     isLost: !texts.get(mainFiles[0]?.path ?? others[0] ?? ''),
     zoneDigest: digestOf(zones.map((path) => attempt(() => statSync(path).ctimeMs))),
