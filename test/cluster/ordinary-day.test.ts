@@ -38,6 +38,8 @@ for (const [name, row] of rows) {
   test(`single host: ${name} has the effect that the table gives`, async (t) => {
     const node = site.lab.node('mn1');
     const { breaks = [], fails = false } = row;
+    // The rows follow each other faster than a person types, and a single host allows five starts in ten seconds.
+    await node.exec(['systemctl', 'reset-failed', ...serviceUnits(site.names)]);
     const interruptions = await watchUnits(node);
     const { code, stdout } = await shell(node, row.command);
     t.equal(code !== 0, fails, `the command ${fails ? 'fails' : 'succeeds'}`, { stdout });
@@ -62,10 +64,8 @@ for (const [name, row] of rows) {
     const { code, stdout } = await shell(node, row.command);
     t.equal(code, single?.code, 'the exit code is the same', { stdout });
     await runMonitors(site, node);
-    if (row.recoveryRestarts) await waitIdle(site);
     await servesAllBut(t, node, site.lab.vip, row.breaks ?? []);
-    const expected = [...(single?.interrupted ?? []), ...(row.recoveryRestarts ?? [])];
-    const others = (await interruptions()).filter((unit) => !expected.includes(unit));
+    const others = (await interruptions()).filter((unit) => !single?.interrupted.includes(unit));
     t.strictSame(others, [], 'no other service is interrupted');
     if (row.reported) await t.resolves(waitReported(node, row.reported, true), 'status gives the cause');
     if (!t.passing()) t.comment(await status(node));
@@ -78,7 +78,7 @@ for (const [name, row] of rows) {
     }
     t.strictSame(site.holders(), [node.name], 'the management node has not moved');
     const failures = await countedFailures(node);
-    if (!row.recoveryRestarts) t.strictSame(failures, [], 'no failure counts towards a move');
+    t.strictSame(failures, [], 'no failure counts towards a move');
     if (failures.length > 0) await node.run(['crm_resource', '--cleanup']).then(() => waitIdle(site));
   });
 }

@@ -32,6 +32,14 @@ export async function lastRunText(unit: string, deadline: Deadline): Promise<str
   return own.map(({ text }) => redact(text)).join('\n');
 }
 
+/** Whether a unit's last job was a stop, after `since` (ms since the epoch). systemd logs "Stopped" for no other end of a unit. */
+export async function wasStoppedOnRequest(unit: string, since: number, deadline: Deadline): Promise<boolean> {
+  await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
+  const lines = await recentLines(unit, deadline, since);
+  const job = lines.findLast(({ text, byManager }) => byManager && /^(Starting|Started|Stopped) /.test(text));
+  return job?.text.startsWith('Stopped') ?? false;
+}
+
 /** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
 export async function recentLines(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
   const format = ['-o', 'json', '--output-fields=_PID,PRIORITY,MESSAGE', '--no-pager'];

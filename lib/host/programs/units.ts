@@ -84,18 +84,21 @@ interface UnitActivity {
   readonly isStopped: boolean;
   /** It has failed, or it is systemd that restarts it. */
   readonly hasCrashed: boolean;
+  /** How often systemd has restarted the units by itself. */
+  readonly restarts: number;
 }
 
 const crashed = /^SubState=(auto-restart|failed)/m;
 
 export async function unitActivity(units: readonly string[], since: number, deadline: Deadline): Promise<UnitActivity> {
   const states = await unitStates(units, deadline);
-  if (!states) return { isChanging: !deadline.passed(), isStopped: false, hasCrashed: false };
+  if (!states) return { isChanging: !deadline.passed(), isStopped: false, hasCrashed: false, restarts: 0 };
   const isRetry = (state: string) => /^ActiveState=activating$/m.test(state) && /^NRestarts=[1-9]/m.test(state);
   return {
     isChanging: states.some((state) => isChanging(state, since, uptimeSeconds())),
     isStopped: states.some((state) => /^ActiveState=inactive$/m.test(state)),
     hasCrashed: states.some((state) => crashed.test(state) || isRetry(state)),
+    restarts: states.reduce((sum, state) => sum + Number(/^NRestarts=(\d+)/m.exec(state)?.[1] ?? 0), 0),
   };
 }
 

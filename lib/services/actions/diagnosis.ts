@@ -1,16 +1,18 @@
 import { uptimeSeconds } from '../../host/clock';
-import { unitError } from '../../host/programs/unit-log';
+import { unitError, wasStoppedOnRequest } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { endRestartLoop, unitActivity } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { openRoleState } from '../../role-state/role-state';
+import { xcatdUnit } from '../../xcat/layout';
 import { catalogue, unitsOf } from '../catalogue';
 import { isTolerable, note, notesOf } from '../faults/notes';
 import { sharedFault } from '../faults/shared-fault';
 import type { Running } from '../running';
 import type { ServiceInstance } from '../selection';
+import { xcatdProcesses } from '../xcatd/service';
 import { awaitRestart } from './restarts';
 import { followSite } from './site-changes';
 
@@ -50,8 +52,9 @@ export async function diagnose(
     fault = await sharedFault(service, problem, known.site, roleState);
     return fault !== undefined;
   };
-  const restart = await awaitRestart(service, problem, since, isShared, deadline);
+  const restart = await awaitRestart(service, problem, since, isShared, context);
   if (restart === 'over') return undefined;
+  if (restart === 'looping') await endRestartLoop(units, deadline);
   if (restart === 'unfinished') {
     const { restartingSince = since } = notesOf(instance)[name] ?? {};
     note(instance, name, { restartingSince });
@@ -71,8 +74,8 @@ export async function diagnose(
 }
 
 /**
- * Recognises a stop by an administrator, or by an xCAT command that then failed: systemd would have restarted the unit after anything
- * else. Pacemaker's recovery would interrupt the other services, so the deep monitor first gets one try to start it (repairs.ts).
+ * Recognises a stop by an administrator, or by an xCAT command that then failed. Pacemaker's recovery would interrupt the other services
+ * and count towards a move, so the deep monitor first gets one try to start it (repairs.ts).
  */
 async function deliberateStop(
   { name, units }: ServiceInstance,
@@ -81,13 +84,21 @@ async function deliberateStop(
 ): Promise<Failure | undefined> {
   const wasTried = notesOf(instance)[name]?.down?.id === 'service-stopped';
   const canStart = !pendingConfig.includes(name) && units.every((unit) => unitsOf(name).includes(unit));
-  if (isProbe || wasTried || !canStart || catalogue[name].supervisor !== 'systemd') return undefined;
-  const { isStopped, hasCrashed } = await unitActivity(units, Number.POSITIVE_INFINITY, deadline);
-  if (!isStopped || hasCrashed) return undefined;
+  if (isProbe || wasTried || !canStart || !(await wasStopped({ name, units }, deadline))) return undefined;
   return new Failure(
     'service-stopped',
     `${name} was stopped outside the cluster; the next monitor of depth 10 starts it`,
   );
+}
+
+async function wasStopped({ name, units }: ServiceInstance, deadline: Deadline): Promise<boolean> {
+  // xcatd's unit is also inactive after a SIGTERM, and after the crash of an xcatd that restartxcatd has started outside it.
+  if (name === 'xcatd')
+    return xcatdProcesses().length === 0 && wasStoppedOnRequest(xcatdUnit, Date.now() - recentLogMs, deadline);
+  if (catalogue[name].supervisor !== 'systemd') return false;
+  // systemd would have restarted the unit after anything else.
+  const { isStopped, hasCrashed } = await unitActivity(units, Number.POSITIVE_INFINITY, deadline);
+  return isStopped && !hasCrashed;
 }
 
 /** Adds the error from the journal of a unit that has ended. */

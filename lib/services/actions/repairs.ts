@@ -4,9 +4,11 @@ import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { openRoleState } from '../../role-state/role-state';
+import { requireSharedData } from '../../xcat/attached';
 import { catalogue } from '../catalogue';
 import { clearFailedStarts } from '../faults/failed-starts';
 import { note, notesOf } from '../faults/notes';
+import { xcatdIsStarting, xcatdProcesses } from '../xcatd/service';
 import { type MonitoredState, type Problems, verdictMs } from './health';
 import { isBeingConfigured } from './restarts';
 import { pendingRejection, reviewConfiguration } from './review-config';
@@ -15,7 +17,10 @@ import { pendingRejection, reviewConfiguration } from './review-config';
 
 const startLimitMs = 10_000;
 
-/** Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects. */
+/**
+ * Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects.
+ * @throws Failure `data-not-attached`.
+ */
 export async function startRepaired(
   { services, site }: MonitoredState,
   { instance, deadline, log }: ActionContext,
@@ -27,6 +32,11 @@ export async function startRepaired(
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
     if ((await pendingRejection(service, site, limit))?.id === 'config-invalid') continue;
     if (await isUnmanaged(instance, limit)) return;
+    if (service.name === 'xcatd') {
+      // A package upgrade may have started it outside its unit.
+      if (xcatdProcesses().length > 0 || xcatdIsStarting(Number.POSITIVE_INFINITY)) continue;
+      requireSharedData(log);
+    }
     for (const unit of stopped.reverse())
       if (await succeeds(startUnit(unit, limit))) log.info(`started ${unit}, which was down`);
   }

@@ -11,6 +11,8 @@ export interface ServiceNotes {
   readonly down?: Problem | undefined;
   /** When a monitor first gave up waiting for its restart, in seconds after boot. */
   readonly restartingSince?: number | undefined;
+  /** systemd's count of its restarts when a monitor found it crashed, `at` seconds after boot. */
+  readonly crash?: { readonly restarts: number; readonly at: number } | undefined;
   /** The resource has started without it, and it has not worked since. */
   readonly failedAtStart?: boolean | undefined;
   /** The digest of the configuration and zone files that last passed their checks. */

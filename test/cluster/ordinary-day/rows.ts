@@ -12,22 +12,18 @@ export interface Row {
   readonly breaks?: readonly Offer[];
   /** What `xcatha-setup status` says until the repair. */
   readonly reported?: RegExp;
-  /** The exception to the rule: an xcatd that stays stopped counts as failed, and these other units restart with it. */
-  readonly recoveryRestarts?: readonly string[];
   /** The stand-in lacks the command, or ignores the setting. */
   readonly needsRealXcat?: boolean;
 }
 
-/** `restart` resets systemd's limit of five starts in ten seconds, because the rows follow each other faster than a person types. */
 export const preamble = `exec 2>&1; . /etc/profile.d/xcat.sh; mkdir -p /shared/saved; cd /shared/saved; set -e
 save() { cp --dereference "$@" .; }
-restore() { for file; do cat "$(basename "$file")" >"$file"; done; }
-restart() { systemctl reset-failed "$1" || true; systemctl restart "$1"; }`;
+restore() { for file; do cat "$(basename "$file")" >"$file"; done; }`;
 
 const dhcpdConf = '/etc/dhcp/dhcpd.conf';
 const namedConf = '/etc/bind/named.conf';
-const restoreDhcp = `restore ${dhcpdConf}; restart isc-dhcp-server`;
-const restoreDns = `restore ${namedConf}; restart named`;
+const restoreDhcp = `restore ${dhcpdConf}; systemctl restart isc-dhcp-server`;
+const restoreDns = `restore ${namedConf}; systemctl restart named`;
 
 /** From xCAT's admin guide and FAQ. */
 const commands: Readonly<Record<string, Row>> = {
@@ -42,7 +38,7 @@ const commands: Readonly<Record<string, Row>> = {
   },
   makeconservercf: { command: 'makeconservercf' },
   'restore-table': { command: 'tabdump site >site.csv; tabrestore site.csv' },
-  'restart-xcatd': { command: 'restart xcatd' },
+  'restart-xcatd': { command: 'systemctl restart xcatd' },
   'reload-servers': { command: 'systemctl daemon-reload; systemctl reload named apache2' },
   restartxcatd: { command: 'restartxcatd', needsRealXcat: true },
   rescanplugins: { command: 'rescanplugins; tabprune auditlog -a', needsRealXcat: true },
@@ -66,19 +62,18 @@ const commands: Readonly<Record<string, Row>> = {
   'new-dhcp': { command: `save ${dhcpdConf}; makedhcp -n; makedhcp -a`, repair: restoreDhcp, breaks: ['own host'] },
   'web-port': {
     command: `save /etc/apache2/ports.conf; chdef -t site httpport=8080
-      sed -i 's/^Listen 80$/Listen 8080/' /etc/apache2/ports.conf; restart apache2`,
-    repair: 'chdef -t site httpport=80; restore /etc/apache2/ports.conf; restart apache2',
+      sed -i 's/^Listen 80$/Listen 8080/' /etc/apache2/ports.conf; systemctl restart apache2`,
+    repair: 'chdef -t site httpport=80; restore /etc/apache2/ports.conf; systemctl restart apache2',
     breaks: ['http'],
   },
   'install-port': {
-    command: 'chdef -t site xcatiport=3012; restart xcatd',
-    repair: 'chdef -t site xcatiport=3002; restart xcatd',
+    command: 'chdef -t site xcatiport=3012; systemctl restart xcatd',
+    repair: 'chdef -t site xcatiport=3002; systemctl restart xcatd',
   },
   'stop-xcatd': {
     command: 'systemctl stop xcatd',
     repair: 'systemctl start xcatd',
     breaks: ['xcat', 'tftp'],
-    recoveryRestarts: ['conserver-server'],
   },
   'stop-dhcp': {
     command: 'systemctl stop isc-dhcp-server',
@@ -122,14 +117,14 @@ const mistakes: Readonly<Record<string, Row>> = {
     repair: 'restore /etc/resolv.conf',
   },
   'web-typo': {
-    command: 'echo Alais /a /b >/etc/apache2/conf-enabled/site.conf; restart apache2',
-    repair: 'rm -f /etc/apache2/conf-enabled/site.conf; restart apache2',
+    command: 'echo Alais /a /b >/etc/apache2/conf-enabled/site.conf; systemctl restart apache2',
+    repair: 'rm -f /etc/apache2/conf-enabled/site.conf; systemctl restart apache2',
     fails: true,
     breaks: ['http'],
   },
   'zone-typo': {
-    command: 'save /etc/bind/lab.zone; echo mail IN A 10.88.0 >>/etc/bind/lab.zone; restart named',
-    repair: 'restore /etc/bind/lab.zone; restart named',
+    command: 'save /etc/bind/lab.zone; echo mail IN A 10.88.0 >>/etc/bind/lab.zone; systemctl restart named',
+    repair: 'restore /etc/bind/lab.zone; systemctl restart named',
     breaks: ['own zone'],
   },
   'named-typo-unloaded': {
@@ -144,14 +139,14 @@ const mistakes: Readonly<Record<string, Row>> = {
     reported: /policy/,
   },
   'dhcpd-typo': {
-    command: `save ${dhcpdConf}; echo 'host scanner { fixed-address 10.88.0.74 }' >>${dhcpdConf}; restart isc-dhcp-server`,
+    command: `save ${dhcpdConf}; echo 'host scanner { fixed-address 10.88.0.74 }' >>${dhcpdConf}; systemctl restart isc-dhcp-server`,
     repair: `grep scanner ${dhcpdConf}; ${restoreDhcp}`,
     fails: true,
     breaks: ['dhcp', 'own host'],
     reported: /dhcpd\.conf\D+\d+/,
   },
   'named-typo': {
-    command: `save ${namedConf}; echo 'acl lab { 10.88.0.70 };' >>${namedConf}; restart named`,
+    command: `save ${namedConf}; echo 'acl lab { 10.88.0.70 };' >>${namedConf}; systemctl restart named`,
     repair: `grep 'acl lab' ${namedConf}; ${restoreDns}`,
     fails: true,
     breaks: ['dns', 'own zone'],
@@ -165,10 +160,10 @@ const mistakes: Readonly<Record<string, Row>> = {
   },
   // The BMC does not answer, so each rpower keeps its connection.
   'busy-xcatd': {
-    command: `chdef -t site xcatmaxconnections=10; chtab key=ipmi passwd.username=lab passwd.password=lab; restart xcatd
+    command: `chdef -t site xcatmaxconnections=10; chtab key=ipmi passwd.username=lab passwd.password=lab; systemctl restart xcatd
       systemd-run --unit=load --collect -E PATH -E HOME -E XCATROOT sh -c 'yes cn1 | xargs -P 60 -I NODE rpower NODE stat'
       until [ $(ss -Ht state established dport = :3001 | wc -l) -ge 50 ]; do sleep 1; done`,
-    repair: 'systemctl stop load; chtab key=xcatmaxconnections site.value=64; restart xcatd',
+    repair: 'systemctl stop load; chtab key=xcatmaxconnections site.value=64; systemctl restart xcatd',
     breaks: ['xcat'],
     needsRealXcat: true,
   },

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
@@ -35,6 +35,7 @@ async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
     site: '',
     lsxcatd: 'dbengine=SQLite\n' as ReturnType<Program>,
     checks: 0,
+    restarts: 0,
   };
   const text = () => readFileSync(file, 'utf8');
   const mn1: Machine = machine(t, {
@@ -63,7 +64,7 @@ async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
         return text().includes('typo') ? { code: 1, stderr: `ERROR: unknown keyword [${file}:4]` } : undefined;
       },
       systemctl: (args, input) => {
-        if (args[0] === 'show') return world.unitState;
+        if (args[0] === 'show') return world.unitState.replace('COUNT', () => String(world.restarts++));
         const fails = args.join(' ') === 'start conserver.service' && (world.isHostBroken || text().includes('typo'));
         return fails ? { code: 1, stderr: 'failed' } : mn1.systemd.systemctl(args, input);
       },
@@ -276,3 +277,40 @@ for (const [what, unitState, request] of [
     t.match(await run('monitor'), { code: 1, reason: /^\[service-down\]/ });
   });
 }
+
+test('a unit that systemd restarts has no start limit, and the monitor ends its crash loop and fails', async (t) => {
+  const { mn1, world, run } = await node(t);
+  t.match(readFileSync('/run/systemd/system/apache2.service.d/50-xcatha.conf', 'utf8'), /^StartLimitInterval=0$/m);
+  mn1.systemd.end('apache2');
+  world.unitState = 'ActiveState=activating\nSubState=auto-restart\nNRestarts=COUNT\n';
+  t.match(await run('monitor'), { code: 1, reason: /^\[service-down\] http/ });
+  t.ok(mn1.changes().includes('systemctl stop apache2.service'));
+});
+
+/** A node whose xcatd has exited with 0, after which systemd has logged `message`. */
+async function withoutXcatd(t: Test, message: string) {
+  const lines = ['Stopped xcatd.', 'Started xcatd.', message].map((MESSAGE) => JSON.stringify({ _PID: '1', MESSAGE }));
+  const started = await node(t, { journalctl: () => lines.join('\n') });
+  started.world.unitState = 'ActiveState=inactive\n';
+  started.mn1.systemd.end('xcatd');
+  return started;
+}
+
+test('an xcatd that was stopped with systemctl is degraded, and started by the deep monitor', async (t) => {
+  const { run } = await withoutXcatd(t, 'Stopped xcatd.');
+  t.match(await run('monitor'), { code: 190, reason: /^\[service-stopped\] xcatd/ });
+  t.strictSame(await run('monitor', 10), success);
+});
+
+test('an xcatd that exits cleanly on a signal fails the next monitor', async (t) => {
+  const { run } = await withoutXcatd(t, 'xcatd.service: Deactivated successfully.');
+  t.match(await run('monitor'), { code: 1, reason: /^\[service-down\] xcatd/ });
+});
+
+test('a stopped xcatd is not started while the shared data is detached', async (t) => {
+  const { mn1, run } = await withoutXcatd(t, 'Stopped xcatd.');
+  t.match(await run('monitor'), { code: 190 });
+  unlinkSync('/etc/xcat');
+  t.match(await run('monitor', 10), { code: 1 });
+  t.notOk(mn1.systemd.running().includes('xcatd'));
+});
