@@ -16,14 +16,13 @@ export const choice: Cases = {
 
 async function withoutDomain(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
-  const dhcp = await node.readFile('/etc/dhcp/dhcpd.conf');
   await xcat(node, 'chtab', 'key=domain', 'site.value=');
   const since = await clock(node);
   // makedhcp still runs. Whether it works without a domain is up to xCAT.
   const patience = { critical: 'xcatd,named', retries: '1' };
   succeeds(t, await act(agents, 'start', { services: 'xcatd,named,dhcpd', regenerate: 'always', ...patience }));
   await xcat(node, 'chtab', 'key=domain', 'site.value=xl.test');
-  await node.writeFile('/etc/dhcp/dhcpd.conf', dhcp);
+  await xcat(node, 'makedhcp', '-n');
   const log = await logSince(node, since);
   t.match(log, /named is not started: site\.domain is not set/);
   t.match(log, /start dhcpd \[(Passed|Failed)\]/);
