@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { setMainAddress } from '../../lib/cluster/change/main-address';
+import { setMainAddress, withGroupKeptOn } from '../../lib/cluster/change/main-address';
 import { pinStorage, unpinStorage } from '../../lib/cluster/change/storage-pin';
 import { unregister } from '../../lib/cluster/change/unregister';
 import { clusterSituation } from '../../lib/cluster/state/situation';
@@ -87,4 +87,17 @@ test('every arbiter changes its address with the group, also in a rollback', asy
   t.same(await watched(), [to.ip, to.ip]);
   await setMainAddress(from, to, true, access);
   t.same(await watched(), [from.ip, from.ip]);
+});
+
+test('a group that has stopped for an address change starts on the same node again', async (t) => {
+  const restarted = () => {
+    const stopped = settled(setting('g-xcat', 'target-role', 'Stopped')(current()));
+    return placeOf(settled(replace('value="Stopped"', 'value="Started"')(stopped)));
+  };
+  settled(all(withoutDrbd, withoutStickiness, location('own', 'g-xcat', '50'))(pair));
+  const running = current();
+  t.equal(restarted(), 'mn2', 'on its own, it would move');
+  writeFileSync(cibFile, running);
+  await withGroupKeptOn('mn1', async () => void t.equal(restarted(), 'mn1'), access);
+  t.notMatch(current(), 'restarts-here');
 });

@@ -1,8 +1,10 @@
 import type { HeldAddress } from '../../host/network/addresses';
+import { xmlAttribute } from '../../ocf/xml';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import { constraints, findResource } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { addressResourceId } from '../configuration/followers';
+import { groupId } from '../configuration/model';
 import { network, vip } from '../configuration/resources';
 import { registeredParameters } from '../state/group';
 import { applyPatch, backUpCib, backupDirectory, draftPatch, verifyDraft } from './draft';
@@ -57,6 +59,25 @@ export async function setMainAddress(
   if (patch === '') return;
   backUpCib(cib.text, backupDirectory);
   await applyPatch(patch, access);
+}
+
+/**
+ * Runs `restart` while the group prefers this node. A stopped group has no stickiness, so Pacemaker could start it on the other node if a
+ * transition is aborted halfway. The score is above that of --prefer and below the stickiness, so one that a killed run leaves behind moves
+ * nothing. @throws Failure `cluster-*`; as `restart`.
+ */
+export async function withGroupKeptOn(
+  node: string,
+  restart: () => Promise<void>,
+  access: ClusterAccess = {},
+): Promise<void> {
+  const location = `<rsc_location id="${groupId}-restarts-here" rsc="${groupId}" node="${xmlAttribute(node)}" score="75"/>`;
+  await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${location}</constraints>`], access);
+  try {
+    await restart();
+  } finally {
+    await runToolOk('cibadmin', ['--delete', '--xml-text', location], access);
+  }
 }
 
 /** The parameters of the resource that holds the other address. */

@@ -1,5 +1,5 @@
 import { runAgent } from '../../cluster/change/agent-run';
-import { besideParameters, type MainAddress, setMainAddress } from '../../cluster/change/main-address';
+import { besideParameters, type MainAddress, setMainAddress, withGroupKeptOn } from '../../cluster/change/main-address';
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
@@ -237,8 +237,10 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
       await putNodeRecord(directory, record.node, { ...record, ...to, ...(record.node !== node && { former: from }) });
     await pointToDatabase(change);
     progress(`restarting ${groupId}`);
-    await setMainAddress(to, { ip: from.ip, prefix }, false);
-    await awaitActive(node);
+    await withGroupKeptOn(node, async () => {
+      await setMainAddress(to, { ip: from.ip, prefix }, false);
+      await awaitActive(node);
+    });
     await dropOldAddress(change, warn);
   },
 
@@ -255,8 +257,10 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     for (const record of records) await putNodeRecord(directory, record.node, record);
     await pointToDatabase(reversed(change));
     progress(`restarting ${groupId}`);
-    await setMainAddress(from, { ip: to.ip, prefix }, true);
-    await awaitActive(node);
+    await withGroupKeptOn(node, async () => {
+      await setMainAddress(from, { ip: to.ip, prefix }, true);
+      await awaitActive(node);
+    });
   },
 };
 
