@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
@@ -20,6 +21,8 @@ interface Cost {
   readonly interrupted: readonly string[];
 }
 
+const singleHostDropIn = '/run/systemd/system/service.d/rows.conf';
+
 let site: Site;
 const onSingleHost = new Map<string, Cost>();
 
@@ -29,6 +32,11 @@ test('a lived-in site serves everything', async (t) => {
   site = await Site.fresh(process.env.LAB ?? 'ordinary-day', (line) => t.comment(line));
   const node = site.lab.node('mn1');
   await liveIn(site, node);
+  // The rows follow each other faster than a person types, and would reach systemd's limit of five starts in ten seconds.
+  const limits = '[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestartSec=1\n';
+  await node.run(['mkdir', '-p', dirname(singleHostDropIn)]);
+  await node.writeFile(singleHostDropIn, limits);
+  await node.run(['systemctl', 'daemon-reload']);
   // As xCAT's guide advises, so that makehosts -n keeps the host's name.
   await site.xcat(node, 'mkdef', node.name, 'groups=management', `ip=${node.address}`);
   await servesAllBut(t, node, node.address, []);
@@ -38,8 +46,6 @@ for (const [name, row] of rows) {
   test(`single host: ${name} has the effect that the table gives`, async (t) => {
     const node = site.lab.node('mn1');
     const { breaks = [], fails = false } = row;
-    // The rows follow each other faster than a person types, and a single host allows five starts in ten seconds.
-    await node.exec(['systemctl', 'reset-failed', ...serviceUnits(site.names)]);
     const interruptions = await watchUnits(node);
     const { code, stdout } = await shell(node, row.command);
     t.equal(code !== 0, fails, `the command ${fails ? 'fails' : 'succeeds'}`, { stdout });
@@ -51,6 +57,7 @@ for (const [name, row] of rows) {
 }
 
 test('after the set-up, the pair serves everything', async (t) => {
+  await shell(site.lab.node('mn1'), `rm ${singleHostDropIn}; systemctl daemon-reload`);
   for (const { name } of site.lab.nodes) await site.setUp(name);
   await servesAllBut(t, await site.waitActive(), site.lab.vip, []);
   await waitIdle(site);
