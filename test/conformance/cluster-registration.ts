@@ -182,6 +182,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.equal(failure, undefined, message ?? '');
     t.same(plan?.changes, [
       'set xcat-services except=network',
+      'change xcat-services monitor (depth 0) interval from 20s to 5s',
       'add resource xcat-network beside the group, where xcat-shareddata is',
     ]);
     // What the cluster has noted of the former agent: a change of its parameter services is a restart of xcatd.
@@ -189,6 +190,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     const log = await node.run(['crm_simulate', '--simulate', '--xml-file', cibFile]);
     const actions = [...log.matchAll(/Resource action: (\S+)\s+(\S+) on/g)].map(([, id, task]) => `${task} ${id}`);
     t.same(actions.filter((text) => !text.startsWith('monitor')).sort(), [
+      'cancel=20000 xcat-services',
       'reload-agent xcat-services',
       'start xcat-network',
     ]);
