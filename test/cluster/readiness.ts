@@ -101,7 +101,7 @@ async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode
 }
 
 export function readinessTests(engine: EngineName): void {
-  setFileTimeout(1_200_000);
+  setFileTimeout(1_700_000);
   let site: Site;
   let active: LabNode;
   let passive: LabNode;

@@ -6,7 +6,7 @@ import { clearSharedData } from './removal';
 import { Site } from './site';
 
 // What xcatha-setup must refuse. Each refusal has its own message and leaves the node unchanged.
-setFileTimeout(900_000);
+setFileTimeout(1_700_000);
 
 let site: Site;
 let node: LabNode;

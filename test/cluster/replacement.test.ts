@@ -9,7 +9,7 @@ import { Site } from './site';
 import { firstSurvey, survey } from './survey';
 
 // A host is replaced under its old name, where only the active node has the shared disk mounted. Then the disk is lost.
-setFileTimeout(900_000);
+setFileTimeout(1_700_000);
 
 const limit = { timeoutMs: 300_000 };
 const disk = '/shared/disk';

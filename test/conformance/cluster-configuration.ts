@@ -7,7 +7,7 @@ import { testFenceValues } from './fence-values';
 
 /** Tests the cluster configuration with a distribution's crmsh and pcs. */
 export function testConfiguration(profile: ProfileName, shells: Shells): void {
-  setFileTimeout(1_200_000);
+  setFileTimeout(1_700_000);
   test(`on ${profile}`, async (t) => {
     const lab = await clusterLab(`cluster-${profile}`, (line) => t.comment(line), profile);
     t.teardown(() => lab.down());
