@@ -32,7 +32,7 @@ export async function hideFromResolved(virtual: readonly string[], deadline: Dea
 export async function releaseResolved(deadline: Deadline): Promise<void> {
   const wasHidden = existsSync(dropIn);
   removeFile(dropIn);
-  attempt(() => rmdirSync(dirname(dropIn)), 'ENOTEMPTY');
+  attempt(() => rmdirSync(dirname(dropIn)), 'ENOTEMPTY', 'ENOENT');
   // resolved never reads its own file, so then a restart would change nothing. A stop must not wait for it: the host may be shutting down.
   if (wasHidden && !belongsToResolved()) await restartResolved(['--no-block'], deadline);
 }
