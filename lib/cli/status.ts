@@ -140,9 +140,10 @@ function serviceLines({ state, services, members, activeNode, thisNode }: Status
     isChanging
       ? coloured(terminal, 'yellow', 'not up: the group is starting or stopping')
       : coloured(terminal, 'red', problem);
-  return services.map(({ name, units, problem }) => {
+  return services.flatMap(({ name, units, problem, notice }) => {
     const how = problem === undefined ? coloured(terminal, 'green', 'runs') : down(problem);
-    return `${name.padEnd(16)} ${how} (${units.join(', ')})`;
+    const line = `${name.padEnd(16)} ${how} (${units.join(', ')})`;
+    return notice ? [line, coloured(terminal, 'yellow', `  ${notice}`)] : line;
   });
 }
 

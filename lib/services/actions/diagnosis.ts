@@ -87,7 +87,7 @@ async function deliberateStop(
   if (isProbe || wasTried || !canStart || !(await wasStopped({ name, units }, deadline))) return undefined;
   return new Failure(
     'service-stopped',
-    `${name} was stopped outside the cluster; the next monitor of depth 10 starts it`,
+    `${name} was stopped outside the cluster, which starts it again within a minute`,
   );
 }
 

@@ -14,12 +14,12 @@ export function policyObstacle(rows: readonly Row[]): string | undefined {
     .filter((row) => isEnabled(row) && covers(row.name, 'root'))
     .sort((one, other) => Number(one.priority) - Number(other.priority))
     .filter((row) => !allows(row) || [row.host, row.noderange, row.parameters].every(isAny));
-  const repair = 'XCATBYPASS=1 tabedit policy';
+  const repair = 'XCATBYPASS=1 chtab';
   for (const command of queries) {
     const rule = rules.find(({ commands }) => covers(commands, command));
-    if (!rule) return `no rule of xCAT's policy table lets root run ${command}; add one: ${repair}`;
+    if (!rule) return `no rule of xCAT's policy table lets root run ${command}; add one with ${repair}`;
     if (!allows(rule))
-      return `rule ${rule.priority} of xCAT's policy table denies root's requests; correct it: ${repair}`;
+      return `rule ${rule.priority} of xCAT's policy table denies root's requests; correct it with ${repair}`;
   }
   return undefined;
 }

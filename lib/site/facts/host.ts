@@ -227,8 +227,11 @@ export async function serviceFacts() {
     return own.map(async (service) => {
       const { name, units } = service;
       const loss = serviceProblem(service, { ...known, site }, listening);
-      const problem = loss ? (notesOf(resource)[name]?.down ?? loss) : await pendingRejection(service, site, deadline);
-      return { name, units, problem: problem?.message };
+      const { down, replaced } = notesOf(resource)[name] ?? {};
+      const rejection = loss && down ? down : await pendingRejection(service, site, deadline);
+      // Until a monitor has found the cause of a loss, both are shown.
+      const problems = [down ? undefined : loss, rejection].flatMap((one) => one?.message ?? []);
+      return { name, units, problem: problems.join('; ') || undefined, ...(replaced && { notice: replaced.message }) };
     });
   };
   const facts = await Promise.all(

@@ -314,3 +314,13 @@ test('a stopped xcatd is not started while the shared data is detached', async (
   t.match(await run('monitor', 10), { code: 1 });
   t.notOk(mn1.systemd.running().includes('xcatd'));
 });
+
+test('status names the bad line of a stopped server before any monitor, and the kept edit after a takeover', async (t) => {
+  const { mn1, takeOver, edit } = await node(t);
+  const facts = async () => (await serviceFacts()).find(({ name }) => name === 'conserver');
+  await edit(bad);
+  mn1.systemd.end('conserver');
+  t.match((await facts())?.problem, /has no process.*conserver\.cf:4/);
+  await takeOver();
+  t.match((await facts())?.notice, /kept in \/shared\/.*conserver\.cf:4/);
+});

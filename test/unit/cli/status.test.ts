@@ -343,3 +343,11 @@ test('on a host that boots alone, status explains how to proceed and warns that 
   const corosync = 'quorum {\n  device {\n    model: net\n  }\n}\n';
   t.match(describeStatus(await report({ corosync }, alone), plain, now), /\n +corosync-quorumtool -e 1\n/);
 });
+
+test('the notice of a kept edit stands below its service', async (t) => {
+  const known = [{ name: 'dhcpd', units: ['dhcpd'], problem: undefined, notice: 'the edit is kept in /x' }];
+  t.match(
+    describeStatus(await report({ services: { known } }), plain, now),
+    /runs \(dhcpd\)\n +the edit is kept in \/x\n/,
+  );
+});
