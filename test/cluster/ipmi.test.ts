@@ -50,7 +50,8 @@ test('an owner whose state Pacemaker has lost is fenced through the arbiter, als
   const undated = `#!/bin/bash\nset -o pipefail\n/usr/sbin/stonith_admin.real "$@" | sed 's/completed="..../completed="1970/'\n`;
   await type(passive, 'mv /usr/sbin/stonith_admin /usr/sbin/stonith_admin.real');
   await passive.writeFile('/usr/sbin/stonith_admin', undated, 0o755);
-  const log = await takeover(() => Promise.all([active.powerCut(), type(passive, 'kill -9 $(pidof pacemaker-based)')]));
+  const log = await takeover(() => active.powerCut().then(() => type(passive, 'kill -9 $(pidof pacemaker-based)')));
+  t.comment(log.match(/Operation 'reboot' targeting mn2.*/)?.[0]);
   await type(active, 'mv /usr/sbin/stonith_admin.real /usr/sbin/stonith_admin');
   t.match(log, /using fence-xcatha returned 0.*targeting mn2 by mn1 for \S+: OK/s);
 });
