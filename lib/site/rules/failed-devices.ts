@@ -13,9 +13,10 @@ export function failedDeviceFindings(cluster: Cluster): Finding[] {
   const devices = fencingState(cib).enabled ? readDevices(cib).filter(({ isEnabled }) => isEnabled) : [];
   return devices.flatMap((device) => {
     const running = situation.allResources.filter((one) => one.id.replace(/:\d+$/, '') === device.id && isStarted(one));
-    const failure = situation.failures.find(
-      ({ resource, node }) => resource === device.id && !running.some(({ nodes }) => nodes.includes(node)),
-    );
+    // A restart of the fencer fails the monitors of all devices, and says nothing about them.
+    const isOver = ({ node, reason }: FailedAction) =>
+      running.some(({ nodes }) => nodes.includes(node) || reason === 'Lost connection to fencer');
+    const failure = situation.failures.find((one) => one.resource === device.id && !isOver(one));
     return failure ? [failedDeviceFinding(cluster, device, failure)] : [];
   });
 }

@@ -84,3 +84,10 @@ test('check notes the nodes that only a BMC fences, without a warning', async (t
     { state: 'ok', evidence: 'only a BMC fences mn2, so nothing fails over', advice: /--fence all=.*--sbd/ },
   );
 });
+
+test('a restart of the fencer is not reported as a fault of a device that now runs on the other node', async (t) => {
+  const edits = withFailure('fence-mn1', 'mn1', 'Started');
+  t.match((await status(edits)).text, 'may fail');
+  const mon = (xml: string) => edits.mon(xml).replace('<failure ', '$&exitreason="Lost connection to fencer" ');
+  t.notMatch((await status({ ...edits, mon })).text, 'may fail');
+});
