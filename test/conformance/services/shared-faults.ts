@@ -115,7 +115,7 @@ async function stoppedServer(t: Test, agents: AgentNode): Promise<void> {
   await agents.node.writeFile(obstacle, '[Service]\nExecStartPre=/bin/false\n');
   await shell(agents, 'systemctl daemon-reload; systemctl kill -s KILL named');
   ends(t, await agents.monitor(agent, few), 1, 'service-down');
-  await shell(agents, `rm ${obstacle}; systemctl daemon-reload; systemctl reset-failed named`);
+  await shell(agents, `rm ${obstacle}; systemctl daemon-reload`);
 }
 
 async function deniedRoot(t: Test, agents: AgentNode): Promise<void> {
