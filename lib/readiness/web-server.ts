@@ -102,7 +102,7 @@ export function webFindings(
   });
   const findings: Finding[] = [];
   for (const { port, addresses } of [needs, ...(needs.otherPorts ?? [])]) {
-    const deaf = addresses.filter((ip) => !server.addressesAt(port).includes(ip));
+    const deaf = addresses.filter((ip) => !server.listensAt(ip, port));
     if (deaf.length === 0) continue;
     const advice = server.ports().includes(port)
       ? `give its Listen directive no address: Listen ${port}`
@@ -174,8 +174,11 @@ class WebServer {
 
   /** The virtual addresses at which it listens on a port. */
   addressesAt(port: number): string[] {
-    const listeners = this.named('listen').map(([address = '']) => address.replace(/^\d+$/, '*:$&'));
-    return this.virtual.filter((ip) => listeners.some((listener) => this.covers(listener, ip, port)));
+    return this.virtual.filter((ip) => this.listensAt(ip, port));
+  }
+
+  listensAt(ip: string, port: number): boolean {
+    return this.named('listen').some(([address = '']) => this.covers(address.replace(/^\d+$/, '*:$&'), ip, port));
   }
 
   /** Where a URL's path leads: to another server, into a shared path, or to a local file that exists. */

@@ -66,3 +66,9 @@ test('a blocked port is ignored only if it is an additional port that is closed 
   const ports = (...numbers: number[]) => numbers.map((port) => ({ port }));
   t.same(await portsClosedOnBoth({ otherPorts: ports(443, 8443, 9443) }, ports(80, 443, 8443), settings.ip), [8443]);
 });
+
+test('a wildcard Listen covers a virtual address that the passive node does not know yet', async (t) => {
+  const { webFindings } = require(`${lib}/readiness/web-server`);
+  const needs = { port: 80, addresses: ['10.88.0.101'], urls: [] };
+  t.same(webFindings(needs, parseApacheListing(xcat), settings, 'mn1'), []);
+});
