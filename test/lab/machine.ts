@@ -59,6 +59,8 @@ export async function powerOff(machine: Machine): Promise<void> {
   await withLock(`power/${machine.root}`, async () => {
     const running = findInit(machine);
     const port = running && (await findPort(machine.switchNamespace, running.pid));
+    // Before the kill, or the kernel would close the machine's connections and keep answering ARP, which no host without power does.
+    if (port !== undefined) await setPort(machine.switchNamespace, port, 'down').catch(() => undefined);
     // Kill the supervisor loop first, so that it cannot restart the machine. systemd-nspawn is left to clean up, unless the machine does
     // not exist yet.
     findSupervisors(machine)
@@ -67,8 +69,6 @@ export async function powerOff(machine: Machine): Promise<void> {
     const init = findInit(machine);
     if (init === undefined) findSupervisors(machine).forEach(kill);
     else kill(init);
-    // Otherwise its network namespace would briefly keep answering ARP after the processes have exited.
-    if (port !== undefined) await setPort(machine.switchNamespace, port, 'down').catch(() => undefined);
     await deleteCables(machine.switchNamespace, Object.values(machine.extraCables));
     await waitOff(machine, 30_000);
   });
