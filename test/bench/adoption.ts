@@ -85,7 +85,7 @@ export async function measureAdoption(
     const known = { name: `cn1.${site.lab.domain}`, address: '10.88.0.11' };
     const firstHost = await watchSetUp(site, first, address, known, say);
     const secondHost = await watchSetUp(site, site.other(first), address, known, say);
-    const { started } = await takeOver(site, 'ours', 'planned move', known);
+    const { started } = await takeOver({ site }, 'ours', 'planned move', known);
     const { outage, peakMegabytes } = firstHost;
     return { adopter, firstHost: outage, secondHost: secondHost.outage, peakMegabytes, moveSeconds: started };
   } finally {

@@ -3,14 +3,17 @@ import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { type EngineName, engineNames } from '../cluster/engine';
 import { LoopDisk } from '../cluster/loop-disk';
-import { Site, type SiteChoices } from '../cluster/site';
+import { Site } from '../cluster/site';
 import { projectRoot } from '../lab/paths';
 import { type Adoption, adopters, adoptionReport, measureAdoption } from './adoption';
 import { describeCommit, describeHardware, describeSoftware } from './environment';
 import { measureFlushing } from './flushing';
 import { measureLargeHostsFile } from './hosts-file';
 import { measureMonitors, monitorReport } from './monitors';
+import { labPair, type Pair, quickStartPair, type Recipe } from './pairs';
 import { plot } from './plot';
+import { measureIncidents } from './quick-start';
+import { type Incident, quickStartReport } from './quick-start-report';
 import { type Report, type Takeover, takeoverReport } from './results';
 import { natural, oneOf } from './settings';
 import { defineStormNodes, measureStorms } from './storm';
@@ -26,7 +29,9 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   const engine = oneOf<EngineName>('DATABASE', environment.DATABASE || 'sqlite', engineNames);
   // The group of stock agents has no database server.
   const possible =
-    engine === 'sqlite' ? ['monitors', 'takeover', 'hosts', 'storm', 'flush', 'adoption'] : ['monitors', 'adoption'];
+    engine === 'sqlite'
+      ? ['quick-start', 'monitors', 'takeover', 'hosts', 'storm', 'flush', 'adoption']
+      : ['monitors', 'adoption'];
   const parts = environment.PART ? [oneOf('PART', environment.PART, possible)] : possible;
   const counts = new Set((environment.NODES || '1').split(',').map((count) => natural('NODES', count)));
   const extent = {
@@ -43,21 +48,21 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   const commit = describeCommit();
   const reports: Report[] = [];
   const onPair = async (
-    prepare: (site: Site) => Promise<unknown>,
-    measure: (site: Site) => Promise<void>,
-    choices: SiteChoices = {},
+    { choices, setUp }: Recipe,
+    measure: (pair: Pair) => Promise<void>,
+    prepare?: (site: Site) => Promise<unknown>,
   ) => {
     const site = await Site.fresh('bench', say, { engine, ...choices });
     try {
-      await prepare(site);
-      for (const node of ['mn1', 'mn2']) await site.setUp(node);
+      await prepare?.(site);
+      const pair = await setUp(site);
       // The first start regenerates DNS and DHCP, and must be over before anything else.
       await site.waitActive();
       await site.waitServed();
       const [load = 0] = loadavg();
       if (load > 2) say(`the load average is ${load.toFixed(1)}: other work on this machine distorts the results`);
       print(`Commit ${commit}, ${describeHardware()}, ${await describeSoftware(site)}. Rounds: ${extent.rounds}.`);
-      await measure(site);
+      await measure(pair);
     } finally {
       await site.lab.down();
     }
@@ -67,27 +72,34 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
     reports.push(report);
   };
 
+  if (parts.includes('quick-start')) {
+    const incidents: Incident[] = [];
+    try {
+      await onPair(quickStartPair, async (pair) => {
+        for await (const incident of measureIncidents(pair, extent.rounds, say)) incidents.push(incident);
+      });
+    } finally {
+      note(quickStartReport(incidents));
+    }
+  }
   if (['monitors', 'takeover', 'hosts'].some((part) => parts.includes(part))) {
-    await onPair(
-      async () => undefined,
-      async (site) => {
-        if (parts.includes('monitors')) {
-          say('measuring monitors');
-          note(monitorReport(await measureMonitors(site, extent.rounds)));
-        }
-        if (parts.includes('hosts')) note(await measureLargeHostsFile(site, extent.rounds, say));
-        if (parts.includes('takeover')) reports.push(await compareTakeovers(site, extent, say));
-      },
-    );
+    await onPair(labPair, async ({ site }) => {
+      if (parts.includes('monitors')) {
+        say('measuring monitors');
+        note(monitorReport(await measureMonitors(site, extent.rounds)));
+      }
+      if (parts.includes('hosts')) note(await measureLargeHostsFile(site, extent.rounds, say));
+      if (parts.includes('takeover')) reports.push(await compareTakeovers(site, extent, say));
+    });
   }
   if (parts.includes('storm')) {
     const storms: Storm[] = [];
     try {
       for (const timings of stormTimings) {
-        const measure = async (site: Site) => {
-          for await (const storm of measureStorms(site, timings, extent.rounds, say)) storms.push(storm);
+        const measure = async (pair: Pair) => {
+          for await (const storm of measureStorms(pair, extent.rounds, say)) storms.push(storm);
         };
-        await onPair(defineStormNodes, measure, { fencedBy: timings === 'site' ? 'setup' : 'lab' });
+        await onPair(timings === 'site' ? quickStartPair : labPair, measure, defineStormNodes);
       }
     } finally {
       note(stormReport(storms, stormTimings));
@@ -95,9 +107,9 @@ async function bench(environment: NodeJS.ProcessEnv): Promise<number> {
   }
   if (parts.includes('flush')) {
     await onPair(
+      { ...labPair, choices: { directory: '/srv/xcat' } },
+      async ({ site }) => note(await measureFlushing(site, extent.rounds, say)),
       (site) => LoopDisk.mount(site, '4G'),
-      async (site) => note(await measureFlushing(site, extent.rounds, say)),
-      { directory: '/srv/xcat' },
     );
   }
   if (parts.includes('adoption')) {

@@ -2,9 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { waitIdle } from './idle';
-import type { Event, Series, Side } from './results';
-import { placeConfiguration, removeLinks, stockConfiguration, stockGroup, stockPrefix } from './stock';
+import type { Side } from './results';
+import { placeConfiguration, stockConfiguration, stockGroup, stockPrefix } from './stock';
 
 /** The two groups by their ids in the cluster, and what the ids of their resources begin with. */
 export const groups = {
@@ -14,54 +13,6 @@ export const groups = {
 
 /** A start with 10,000 nodes may take minutes (ms). */
 export const limit = 900_000;
-
-/** A takeover that is about to happen. */
-export interface PreparedTakeover {
-  /** The node that will take over. */
-  readonly to: LabNode;
-  /** Asks for the move, or cuts the power. */
-  cause(): Promise<unknown>;
-  /** Afterwards: clears the move's constraint, or boots the node again. */
-  restore(): Promise<unknown>;
-}
-
-/**
- * The takeovers of a round, in the order that needs no extra move to keep the power cut away from the DC. A planned move does not depend
- * on the token timeout, so it is not repeated with the default one.
- */
-export async function nextEvents(site: Site, side: Side, token: Series['token']): Promise<Event[]> {
-  if (token === 'default') return ['power cut'];
-  const isOnDc = await isDc(site, await whereStarted(site, side));
-  return isOnDc ? ['planned move', 'power cut'] : ['power cut', 'planned move'];
-}
-
-/** Leaves the cluster idle, with the group on a node that may be lost. */
-export async function prepareTakeover(site: Site, side: Side, event: Event): Promise<PreparedTakeover> {
-  let from = await whereStarted(site, side);
-  let to = site.other(from);
-  const move = (option: '--move' | '--clear', ...more: string[]) =>
-    to.run(['crm_resource', '--resource', groups[side].id, option, ...more]);
-  if (event === 'power cut' && (await isDc(site, from))) {
-    // Losing the DC adds an election, which must not depend on chance.
-    await move('--move', '--node', to.name);
-    await whereStarted(site, side, to);
-    await move('--clear');
-    [from, to] = [to, from];
-  }
-  await waitIdle(site);
-  if (event === 'planned move')
-    return { to, cause: () => move('--move', '--node', to.name), restore: () => move('--clear') };
-  const restore = async () => {
-    removeLinks(from, site);
-    await from.boot();
-    await site.lab.cluster.waitQuorate();
-  };
-  return { to, cause: () => from.powerCut(), restore };
-}
-
-async function isDc(site: Site, node: LabNode): Promise<boolean> {
-  return (await site.lab.cluster.status())?.coordinator === node.name;
-}
 
 /** Stops one group and starts the other. */
 export async function switchGroups(site: Site, from: Side, stockUnits?: readonly string[]): Promise<void> {

@@ -16,7 +16,7 @@ const added = ' big[0-9]';
 export async function measureLargeHostsFile(site: Site, rounds: number, say: (line: string) => void): Promise<Report> {
   const known = await defineComputeNodes(site, await whereStarted(site, 'ours'), 1);
   const move = async (nodes: number) => {
-    const { started } = await takeOver(site, 'ours', 'planned move', known);
+    const { started } = await takeOver({ site }, 'ours', 'planned move', known);
     say(`  planned move with ${computeNodes(nodes)} in /etc/hosts: started in ${started.toFixed(1)} s`);
     const active = await whereStarted(site, 'ours');
     const found = Number((await active.exec(['grep', '-c', added, '/etc/hosts'])).stdout);

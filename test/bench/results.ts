@@ -3,7 +3,10 @@ import { isFailure, type Judgement, judge, judgementCells, judgementColumns, med
 
 /** Which group fails over: that of the stock agents, or ours. */
 export type Side = 'stock' | 'ours';
-export type Event = 'planned move' | 'power cut';
+/** A host that crashes keeps its power. In a power loss its BMC is off too. A power cut is either, on a pair without BMCs. */
+export type Event = 'planned move' | 'killed xcatd' | 'power cut' | 'host crash' | 'power loss';
+
+export const sideNames: Readonly<Record<Side, string>> = { stock: 'stock agents', ours: 'xcatha' };
 
 /** The conditions under which takeovers are repeated. */
 export interface Series {
@@ -12,20 +15,21 @@ export interface Series {
   readonly nodes: number;
   /** Whether the cluster has the properties of `--tune-cluster`. */
   readonly tuned: boolean;
-  /** Corosync's token timeout: the lab's short one, or the default. */
-  readonly token: 'lab' | 'default';
 }
 
-/** One takeover; its figures are seconds. */
-export interface Takeover extends Series {
-  readonly event: Event;
-  /** The token timeout that corosync reported. */
-  readonly tokenMs: number;
+/** The times of one event, in seconds. */
+export interface Times {
   /** Until the cluster had started the last resource. */
   readonly started: number;
   /** How long a client got no answer from DNS, and from xcatd. */
   readonly dns: number;
   readonly xcat: number;
+  /** Until the fencing device confirmed that the lost node is off. */
+  readonly off?: number;
+}
+
+export interface Takeover extends Series, Times {
+  readonly event: Event;
 }
 
 export type Figure = 'started' | 'dns' | 'xcat';
@@ -36,7 +40,7 @@ export interface Report {
   readonly passed: boolean;
 }
 
-const figureNames: Readonly<Record<Figure, string>> = {
+export const figureNames: Readonly<Record<Figure, string>> = {
   started: 'until all has started',
   dns: 'without DNS',
   xcat: 'without xcatd',
@@ -56,10 +60,9 @@ const growthBudget = 1.2;
 
 /** All series, in an order with few changes: switching groups or properties takes as long as a round. */
 export function planSeries([fewest = 1, ...more]: readonly number[]): Series[] {
-  const usual = { nodes: fewest, tuned: true, token: 'lab' } as const;
+  const usual = { nodes: fewest, tuned: true } as const;
   return [
     { ...usual, side: 'ours' },
-    { ...usual, side: 'ours', token: 'default' },
     { ...usual, side: 'stock' },
     { ...usual, side: 'stock', tuned: false },
     { ...usual, side: 'ours', tuned: false },
@@ -67,13 +70,13 @@ export function planSeries([fewest = 1, ...more]: readonly number[]): Series[] {
   ];
 }
 
-/** One figure of each matching takeover, by default with the tuning and the lab's token timeout. */
+/** One figure of each matching takeover, by default with the tuning. */
 export function figures(
   takeovers: readonly Takeover[],
   wanted: Pick<Takeover, 'side' | 'event' | 'nodes'> & Partial<Series>,
-  figure: Figure | 'tokenMs',
+  figure: Figure,
 ): number[] {
-  const conditions = Object.entries({ tuned: true, token: 'lab', ...wanted });
+  const conditions = Object.entries({ tuned: true, ...wanted });
   return takeovers
     .filter((takeover) => conditions.every(([name, value]) => takeover[name as keyof Takeover] === value))
     .map((takeover) => takeover[figure]);
@@ -84,7 +87,6 @@ export function takeoverReport(takeovers: readonly Takeover[], [fewest = 1, ...m
   const sections = [
     besideStock(takeovers, fewest, true),
     besideStock(takeovers, fewest, false),
-    byToken(takeovers, fewest),
     ...more.flatMap((nodes) => [besideStock(takeovers, nodes, true), growth(takeovers, fewest, nodes)]),
   ];
   return { text: sections.map(({ text }) => text).join('\n\n'), passed: sections.every(({ passed }) => passed) };
@@ -113,19 +115,6 @@ const hostsFileBudget = 2;
 export function hostsFileReport(withOne: number[], withMany: number[], count: number): Report {
   const rows = [row('planned move', 'started', withOne, withMany, hostsFileBudget)];
   return section(`${computeNodes(count)} in /etc/hosts`, [computeNodes(1), computeNodes(count)], rows);
-}
-
-/** Not judged: the difference is corosync's, whatever the agents are. */
-function byToken(takeovers: readonly Takeover[], nodes: number): Report {
-  const rows = (['lab', 'default'] as const).map((token) => {
-    const of = (figure: Figure | 'tokenMs') =>
-      figures(takeovers, { side: 'ours', event: 'power cut', nodes, token }, figure);
-    const [ms] = of('tokenMs');
-    const name = token === 'lab' ? "the lab's" : "corosync's default";
-    return [ms ? `${ms} ms, ${name}` : name, ...[of('started'), of('dns'), of('xcat')].map(seconds)];
-  });
-  const table = markdownTable('lrrr', ['token timeout', ...Object.values(figureNames)], rows);
-  return { text: `### Power cut by token timeout, xcatha with \`--tune-cluster\`\n\n${table}`, passed: true };
 }
 
 interface Row {

@@ -2,19 +2,15 @@ import type { BootResult } from '../compute-node';
 import type { BootService } from '../compute-node/probe';
 import { markdownTable } from './markdown';
 import { isFailure, judge } from './ratio';
-import { type Event, type Report, type Side, seconds } from './results';
+import { type Event, type Report, type Side, seconds, sideNames } from './results';
 
-/** The lab's timings are the best case. A site has corosync's default token timeout, the arbiter, and a slow fencing device. */
+/** The lab's timings are the best case. A site's are those of the quick start's pair. */
 export const allTimings = ['lab', 'site'] as const;
 export type Timings = (typeof allTimings)[number];
 
-export interface Setting {
-  readonly event: Event;
-  readonly timings: Timings;
-}
-
 /** All nodes booting through one takeover. */
-export interface Storm extends Setting {
+export interface Storm {
+  readonly event: Event;
   readonly side: Side;
   readonly boots: readonly Pick<BootResult, 'failure' | 'waitedMs'>[];
   /** For how many seconds each service did not answer. */
@@ -23,12 +19,10 @@ export interface Storm extends Setting {
   readonly fenced?: number;
 }
 
-const settings: readonly Setting[] = [
-  { event: 'planned move', timings: 'lab' },
-  { event: 'power cut', timings: 'lab' },
-  { event: 'power cut', timings: 'site' },
-];
-const sideNames: Readonly<Record<Side, string>> = { stock: 'stock agents', ours: 'xcatha' };
+const events: Readonly<Record<Timings, readonly Event[]>> = {
+  lab: ['planned move', 'power cut'],
+  site: ['host crash'],
+};
 const serviceNames = { dhcp: 'DHCP', tftp: 'tftp', http: 'http' } as const;
 
 /** How many seconds longer than DNS each of these services may be away. */
@@ -36,13 +30,12 @@ const allowance = 0.5;
 
 /** The tables of docs/performance.md. Only xcatha is judged. */
 export function stormReport(storms: readonly Storm[], wanted: readonly Timings[]): Report {
-  const shown = settings.filter(({ timings }) => wanted.includes(timings));
-  const of = ({ event, timings }: Setting, side: Side) =>
-    storms.filter((storm) => storm.event === event && storm.timings === timings && storm.side === side);
-  const boots = shown.flatMap((setting) =>
-    (['stock', 'ours'] as const).map((side) => bootRow(setting, side, of(setting, side))),
+  const shown = wanted.flatMap((timings) => events[timings]);
+  const of = (event: Event, side: Side) => storms.filter((storm) => storm.event === event && storm.side === side);
+  const boots = shown.flatMap((event) =>
+    (['stock', 'ours'] as const).map((side) => bootRow(event, side, of(event, side))),
   );
-  const outages = shown.flatMap((setting) => outageRows(setting, of(setting, 'stock'), of(setting, 'ours')));
+  const outages = shown.flatMap((event) => outageRows(event, of(event, 'stock'), of(event, 'ours')));
   const table = (alignment: string, head: readonly string[], rows: readonly Row[]) =>
     markdownTable(
       alignment,
@@ -57,8 +50,15 @@ export function stormReport(storms: readonly Storm[], wanted: readonly Timings[]
   return { text, passed: [...boots, ...outages].every(({ passed }) => passed) };
 }
 
-export function settingName({ event, timings }: Setting): string {
-  return timings === 'site' ? `${event} with a site's timings` : event;
+/** The active node saves its connections every 0.2 s. The rest allows for the write on a busy machine, and for cutting the power. */
+const unlistedMs = 500;
+const tooNew = 'the connection was too new to be reset';
+
+/** Tells a report that hangs on a connection that the lost node could not yet have listed from one that should have been reset. */
+export function explainHang(boot: BootResult, lostAt: number): BootResult {
+  const { failure, connectedAt = 0 } = boot;
+  const isTooNew = Math.abs(connectedAt - lostAt) < unlistedMs;
+  return failure && isTooNew ? { ...boot, failure: failure.replace('the connection hangs', tooNew) } : boot;
 }
 
 interface Row {
@@ -66,27 +66,29 @@ interface Row {
   readonly passed: boolean;
 }
 
-function bootRow(setting: Setting, side: Side, storms: readonly Storm[]): Row {
+function bootRow(event: Event, side: Side, storms: readonly Storm[]): Row {
   const boots = storms.flatMap((storm) => storm.boots);
   const failures = boots.flatMap(({ failure }) => failure ?? []);
   const delays = boots.filter(({ failure }) => !failure).map(({ waitedMs }) => waitedMs / 1000);
-  const verdict = side === 'ours' ? verdictOn(setting, boots.length, failures) : '';
+  const verdict = side === 'ours' ? verdictOn(event, boots.length, failures) : '';
   const longest = delays.length > 0 ? seconds([Math.max(...delays)]) : '';
   const failed = `${failures.length} of ${boots.length}`;
-  const cells = [settingName(setting), sideNames[side], failed, longest, causes(failures), verdict];
+  const cells = [event, sideNames[side], failed, longest, causes(failures), verdict];
   return { cells, passed: !verdict.startsWith('**') };
 }
 
 /**
- * A verdict in bold fails the benchmark. No takeover can save a transfer whose server has lost power. With a site's timings, firmware also
- * stops asking before the lost node is fenced.
+ * A verdict in bold fails the benchmark. No takeover can save a transfer whose server has lost power, or reset a connection of which it
+ * cannot know. On the quick start's pair, firmware also stops asking before the lost node is fenced.
  */
-function verdictOn({ event, timings }: Setting, boots: number, failures: readonly string[]): string {
+function verdictOn(event: Event, boots: number, failures: readonly string[]): string {
   if (boots === 0) return '**not measured**';
   if (failures.length === 0) return 'ok';
-  const others = failures.filter((failure) => !failure.endsWith('transfer cut off'));
-  if (event === 'power cut' && others.length === 0) return 'missed, only by transfers under way';
-  return timings === 'site' && others.every(isFirmwareTimeout) ? 'missed, only where firmware gives up' : '**missed**';
+  const others = failures.filter((failure) => !failure.endsWith('transfer cut off') && !failure.endsWith(tooNew));
+  if (event !== 'planned move' && others.length === 0) return 'missed, only by transfers under way';
+  return event === 'host crash' && others.every(isFirmwareTimeout)
+    ? 'missed, only where firmware gives up'
+    : '**missed**';
 }
 
 /** Whether firmware or a boot loader got no answer. The initrd, once it runs, retries for long enough. */
@@ -108,10 +110,10 @@ export function causes(failures: readonly string[]): string {
     .join('; ');
 }
 
-function outageRows(setting: Setting, stock: readonly Storm[], ours: readonly Storm[]): Row[] {
+function outageRows(event: Event, stock: readonly Storm[], ours: readonly Storm[]): Row[] {
   const times = (storms: readonly Storm[], service: BootService) => storms.map(({ without }) => without[service]);
   const measured = (service: BootService, name: string) => [
-    `${settingName(setting)}, without ${name}`,
+    `${event}, without ${name}`,
     seconds(times(stock, service)),
     seconds(times(ours, service)),
   ];
@@ -124,7 +126,7 @@ function outageRows(setting: Setting, stock: readonly Storm[], ours: readonly St
   });
   const fenced = [stock, ours].map((storms) => seconds(storms.flatMap((storm) => storm.fenced ?? [])));
   const unjudged = [
-    ...(setting.event === 'power cut' ? [[`${settingName(setting)}, until fenced`, ...fenced]] : []),
+    ...(event !== 'planned move' ? [[`${event}, until fenced`, ...fenced]] : []),
     measured('dns', 'DNS'),
   ];
   return [...unjudged.map((cells) => ({ cells: [...cells, '', ''], passed: true })), ...judged];

@@ -4,12 +4,14 @@ import type { Site } from '../cluster/site';
 import { ComputeNodes } from '../compute-node';
 import { type BootService, bootServices, type Probe } from '../compute-node/probe';
 import { waitUntil } from '../lab/processes';
-import { delayFencing, removeArbiter, setToken } from './cluster-settings';
+import { removeArbiter } from './cluster-settings';
 import { memoryMs } from './compute-nodes';
-import { limit, nextEvents, prepareTakeover, switchGroups, whereStarted } from './groups';
-import type { Side } from './results';
+import { moveAndPowerCut, prepareEvent } from './events';
+import { limit, switchGroups, whereStarted } from './groups';
+import { confirmedOff, type Pair } from './pairs';
+import type { Event, Side } from './results';
 import { keepConfiguration } from './stock';
-import { causes, type Setting, type Storm, settingName, type Timings } from './storm-report';
+import { causes, explainHang, type Storm } from './storm-report';
 import { secondsWithout } from './watch';
 
 /** Every second node boots with pxelinux, all by tftp; the others with xNBA, by http. Their addresses avoid the virtual one. */
@@ -22,9 +24,6 @@ const stormNodes = Array.from({ length: 200 }, (_, index) => ({
 
 /** A node is switched on every 100 ms and works for 3 times 1.5 s by itself, so the takeover after 6 s meets nodes at every step. */
 const schedule = { intervalMs: 100, pauseMs: 1500, takeoverAfterMs: 6000, limitMs: 180_000 };
-
-/** How long a site's fencing device takes to confirm that the power is off. */
-const siteFencingSeconds = 5;
 
 const probeIntervalMs = 100;
 const probeFile = 'probe';
@@ -50,30 +49,19 @@ export async function defineStormNodes(site: Site): Promise<void> {
   await node.writeFile(`/tftpboot/${probeFile}`, 'x\n');
 }
 
-/**
- * Boots all nodes through takeovers, of our group and then of the stock group. The set-up is done, and our group runs. For a site's
- * timings, the set-up has registered the fencing devices, and with them the arbiter.
- */
-export async function* measureStorms(
-  site: Site,
-  timings: Timings,
-  rounds: number,
-  say: (line: string) => void,
-): AsyncGenerator<Storm> {
-  if (timings === 'site') {
-    await delayFencing(site, siteFencingSeconds);
-    await setToken(site, 'default');
-  }
+/** Boots all nodes through takeovers, of our group and then of the stock group. On a pair with BMCs, the active node crashes. */
+export async function* measureStorms(pair: Pair, rounds: number, say: (line: string) => void): AsyncGenerator<Storm> {
+  const { site, bmcs } = pair;
   const nodes = await ComputeNodes.plugIn(site.lab);
   try {
     for (const side of ['ours', 'stock'] as const) {
-      if (side === 'stock' && timings === 'site') await removeArbiter(site);
+      if (side === 'stock' && bmcs) await removeArbiter(site);
       if (side === 'stock') await switchToStock(site);
       for (let round = 0; round < rounds; round++) {
-        for (const event of await nextEvents(site, side, timings === 'site' ? 'default' : 'lab')) {
-          const storm = await bootThrough(site, nodes, side, { event, timings });
+        for (const event of bmcs ? (['host crash'] as const) : await moveAndPowerCut(site, side)) {
+          const storm = await bootThrough(pair, nodes, side, event);
           const failures = storm.boots.flatMap(({ failure }) => failure ?? []);
-          say(`${side}, ${settingName(storm)}: ${failures.length} boots failed. ${causes(failures)}`);
+          say(`${side}, ${event}: ${failures.length} boots failed. ${causes(failures)}`);
           yield storm;
         }
       }
@@ -93,8 +81,9 @@ async function switchToStock(site: Site): Promise<void> {
   for (const node of site.lab.nodes) await node.writeFile('/etc/hosts', (await node.readFile('/etc/hosts')) + lines);
 }
 
-async function bootThrough(site: Site, nodes: ComputeNodes, side: Side, { event, timings }: Setting): Promise<Storm> {
-  const { to, cause, restore } = await prepareTakeover(site, side, event);
+async function bootThrough(pair: Pair, nodes: ComputeNodes, side: Side, event: Event): Promise<Storm> {
+  const { site } = pair;
+  const { from, to, cause, restore } = await prepareEvent(pair, side, event);
   const mac = stormNodes[0]?.mac ?? '';
   const { lease, failure } = await nodes.boot({ mac });
   if (failure || !lease) throw new Error(`a node does not boot even before the ${event}: ${failure}`);
@@ -107,14 +96,14 @@ async function bootThrough(site: Site, nodes: ComputeNodes, side: Side, { event,
     await sleep(takeoverAfterMs);
     const begin = Date.now();
     await cause();
-    const boots = await Promise.all(booting);
+    const boots = (await Promise.all(booting)).map((boot) => explainHang(boot, begin));
     await whereStarted(site, side, to);
     await watch.served();
     const without = watch.without(begin);
     watch.end();
-    const fencing = site.lab.fencings().find(({ at }) => at >= begin);
+    const offAt = confirmedOff(pair, from, begin);
     await restore();
-    return { side, event, timings, boots, without, ...(fencing && { fenced: (fencing.at - begin) / 1000 }) };
+    return { side, event, boots, without, ...(offAt && { fenced: (offAt - begin) / 1000 }) };
   } finally {
     watch.end();
   }

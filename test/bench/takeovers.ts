@@ -1,9 +1,11 @@
 import type { Site } from '../cluster/site';
 import type { LabNode } from '../lab';
-import { readTuning, setToken, setTuning, tokenTimeouts } from './cluster-settings';
+import { readTuning, setTuning } from './cluster-settings';
 import { defineComputeNodes } from './compute-nodes';
-import { groups, limit, nextEvents, prepareTakeover, switchGroups, whereStarted } from './groups';
-import { computeNodes, type Event, planSeries, type Series, type Side, type Takeover } from './results';
+import { moveAndPowerCut, prepareEvent } from './events';
+import { groups, limit, switchGroups, whereStarted } from './groups';
+import { confirmedOff, type Pair } from './pairs';
+import { computeNodes, type Event, planSeries, type Series, type Side, type Takeover, type Times } from './results';
 import { keepConfiguration } from './stock';
 import { type KnownName, Watch } from './watch';
 
@@ -26,56 +28,57 @@ export async function* measureTakeovers(
   for (const node of site.lab.nodes) await node.writeFile('/etc/xcat-double.conf', 'growth=1\n');
   const tuning = await readTuning(site);
   const plan = planSeries(nodeCounts);
-  let before: Series = { side: 'ours', nodes: 0, tuned: true, token: 'lab' };
+  let before: Series = { side: 'ours', nodes: 0, tuned: true };
   let known: KnownName | undefined;
   for (const [index, series] of plan.entries()) {
-    const { side, nodes, tuned, token } = series;
-    const conditions = `${side}, ${tuned ? 'tuned' : 'not tuned'}, ${token} token, ${computeNodes(nodes)}`;
+    const { side, nodes, tuned } = series;
+    const conditions = `${side}, ${tuned ? 'tuned' : 'not tuned'}, ${computeNodes(nodes)}`;
     say(`series ${index + 1} of ${plan.length}: ${conditions}`);
-    if (token !== before.token) await setToken(site, token);
     if (tuned !== before.tuned) await setTuning(site, tuning, tuned);
     if (side !== before.side) await switchGroups(site, before.side);
     if (nodes !== before.nodes || !known) known = await defineNodes(site, nodes);
     before = series;
-    const [tokenMs = 0] = await tokenTimeouts(site);
     for (let round = 0; round < rounds; round++) {
-      for (const event of await nextEvents(site, side, token)) {
-        const seconds = await takeOver(site, side, event, known);
-        const [started, dns, xcat] = [seconds.started, seconds.dns, seconds.xcat].map((value) => value.toFixed(1));
-        say(`  ${event}: started in ${started} s, without DNS ${dns} s, without xcatd ${xcat} s`);
-        yield { ...series, event, tokenMs, ...seconds };
+      for (const event of await moveAndPowerCut(site, side)) {
+        const times = await takeOver({ site }, side, event, known);
+        say(`  ${event}: ${timesText(times)}`);
+        yield { ...series, event, ...times };
       }
     }
   }
 }
 
+export function timesText(times: Times): string {
+  const [started, dns, xcat] = [times.started, times.dns, times.xcat].map((value) => value.toFixed(1));
+  const off = times.off === undefined ? '' : `off after ${times.off.toFixed(1)} s, `;
+  return `${off}started in ${started} s, without DNS ${dns} s, without xcatd ${xcat} s`;
+}
+
 /** While our group runs; what xCAT's commands make of the nodes is kept for the stock agents, which call none. */
-async function defineNodes(site: Site, count: number): Promise<KnownName> {
+export async function defineNodes(site: Site, count: number): Promise<KnownName> {
   const active = await whereStarted(site, 'ours');
   const known = await defineComputeNodes(site, active, count);
   await keepConfiguration(active);
   return known;
 }
 
-/** One takeover, as the cluster and a client see it. The other node is there again afterwards. */
-export async function takeOver(
-  site: Site,
-  side: Side,
-  event: Event,
-  known: KnownName,
-): Promise<Pick<Takeover, 'started' | 'dns' | 'xcat'>> {
-  const { to, cause, restore } = await prepareTakeover(site, side, event);
+/** One event, as the cluster and a client see it. Both nodes are there again afterwards. */
+export async function takeOver(pair: Pair, side: Side, event: Event, known: KnownName): Promise<Times> {
+  const { site } = pair;
+  const { from, to, cause, restore } = await prepareEvent(pair, side, event);
   const watch = Watch.begin(site, known);
   await watch.served(limit);
   const begin = Date.now();
   await cause();
-  if (event === 'power cut') watch.lose(begin);
+  if (event !== 'planned move') watch.lose(begin, from === to ? ['xcat'] : ['dns', 'xcat']);
   await watch.servedAgain(begin, limit);
   await whereStarted(site, side, to);
   const started = ((await lastStart(to, side, begin)) - begin) / 1000;
   watch.end();
+  const offAt = confirmedOff(pair, from, begin);
   await restore();
-  return { started, dns: watch.without('dns', begin), xcat: watch.without('xcat', begin) };
+  const without = { dns: watch.without('dns', begin), xcat: watch.without('xcat', begin) };
+  return { started, ...without, ...(offAt && { off: (offAt - begin) / 1000 }) };
 }
 
 /** When the last resource of a group started (ms since 1970). Read from the log, because polling would slow down the takeover. */

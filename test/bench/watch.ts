@@ -49,9 +49,9 @@ export class Watch {
     this.#timers.push(setInterval(look, 50).unref());
   }
 
-  /** Both services were lost at that moment, though the client may ask for them only later. */
-  lose(at: number): void {
-    for (const service of ['dns', 'xcat'] as const) this.#looks.push({ service, at, answered: false });
+  /** These services were lost at that moment, though the client may ask for them only later. */
+  lose(at: number, services: readonly Service[]): void {
+    for (const service of services) this.#looks.push({ service, at, answered: false });
   }
 
   /** Waits until both services have answered all queries for three seconds. xCAT is queried less often when it is slow. */

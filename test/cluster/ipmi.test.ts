@@ -4,7 +4,7 @@ import { type Bmcs, bmcPassword, type LabNode } from '../lab';
 import { waitFor } from '../lab/processes';
 import { check } from './findings';
 import { quickStart } from './guide';
-import { follow, prepareFencing } from './quick-start';
+import { follow, prepareFencing, setUpPair } from './quick-start-steps';
 import { freshSite, limit, type } from './restore';
 import type { Site } from './site';
 
@@ -19,10 +19,8 @@ let passive: LabNode;
 test('with BMCs alone, check notes that a power loss is not covered', async (t) => {
   site = await freshSite(tap, 'ipmi', { fencedBy: 'setup' });
   [active, passive] = [site.lab.node('mn1'), site.lab.node('mn2')];
-  bmcs = await prepareFencing(t, site);
-  const [onFirst, onSecond] = quickStart('Set up the pair');
-  await follow(active, onFirst);
-  await follow(passive, onSecond);
+  bmcs = await prepareFencing(site.lab);
+  await setUpPair(site.lab);
   t.match(await devicesFinding(), { state: 'ok', evidence: 'only a BMC fences mn1 and mn2' });
 });
 

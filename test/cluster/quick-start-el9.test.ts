@@ -4,7 +4,8 @@ import type { LabNode } from '../lab';
 import { generousMs } from './client';
 import { check } from './findings';
 import { quickStart } from './guide';
-import { follow, quickStartTests } from './quick-start';
+import { quickStartTests } from './quick-start';
+import { follow } from './quick-start-steps';
 import { limit, type } from './restore';
 
 setFileTimeout(1_700_000);

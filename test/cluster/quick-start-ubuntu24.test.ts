@@ -2,12 +2,12 @@ import { setTimeout as setFileTimeout } from 'tap';
 import type { LabNode } from '../lab';
 import { clusterOf } from '../lab/cluster';
 import { quickStart } from './guide';
-import { follow, quickStartTests } from './quick-start';
+import { quickStartTests } from './quick-start';
+import { createCluster, follow } from './quick-start-steps';
 import { type } from './restore';
 
 setFileTimeout(1_700_000);
 
-const key = '/etc/corosync/authkey';
 const waitOnline = '/usr/lib/systemd/systemd-networkd-wait-online';
 
 quickStartTests({
@@ -26,8 +26,7 @@ quickStartTests({
   },
 
   async install({ lab }) {
-    const [mn1, mn2] = [lab.node('mn1'), lab.node('mn2')];
-    const [discard, corosyncConf = [], makeKey, start] = quickStart('The cluster on Ubuntu');
+    const [discard] = quickStart('The cluster on Ubuntu');
     const [, installations = []] = quickStart('Install xcatha');
     const prepare = async (node: LabNode) => {
       // As the packages do.
@@ -36,12 +35,8 @@ quickStartTests({
       // Pacemaker can miss a stop in its first second.
       await clusterOf([node]).waitQuorate({ nodes: ['node1'] });
       await follow(node, discard);
-      await node.writeFile('/etc/corosync/corosync.conf', `${corosyncConf.join('\n')}\n`);
     };
     await Promise.all(lab.nodes.map(prepare));
-    await follow(mn1, makeKey);
-    await mn1.run(['cp', '--archive', key, '/shared']);
-    await mn2.run(['mv', '/shared/authkey', key]);
-    for (const node of lab.nodes) await follow(node, start);
+    await createCluster(lab);
   },
 });

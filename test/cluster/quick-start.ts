@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import tap, { type Test, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { ComputeNodes } from '../compute-node';
-import { Bmcs, bmcPassword, type LabNode, outsideNames, type ProfileName } from '../lab';
+import { type LabNode, outsideNames, type ProfileName } from '../lab';
 import { waitFor } from '../lab/processes';
 import { makePackage } from '../packaging/made';
 import { isBackHome } from './drill';
@@ -11,6 +11,7 @@ import { pretendClockIsSynchronised } from './findings';
 import { quickStart } from './guide';
 import { addOwnResources, liveIn, machines } from './lived-in';
 import { Observer } from './observer';
+import { follow, prepareFencing } from './quick-start-steps';
 import { becomesReady } from './readiness';
 import { invocations } from './replacement';
 import { backups, freshSite, limit, type } from './restore';
@@ -34,25 +35,6 @@ export interface Distribution {
   aroundSetup?(t: Test, site: Site, setUpFirst: () => Promise<string>): Promise<void>;
   /** Restarts the programs that manage the network, as an upgrade does, and waits for them. */
   readonly restartNetwork: string;
-}
-
-/** Runs commands of the page; returns what they printed. */
-export async function follow(node: LabNode, commands: readonly string[] = []): Promise<string> {
-  if (commands.length === 0) throw new Error('the page lacks a block of commands');
-  let output = '';
-  for (const command of commands) output += await type(node, command);
-  return output;
-}
-
-/** Gives the hosts BMCs, and follows that step of the page. */
-export async function prepareFencing(t: Test, { lab }: Site): Promise<Bmcs> {
-  const bmcs = await Bmcs.start(lab);
-  const [createFile, askBmcs] = quickStart('Prepare fencing');
-  const mn1 = lab.node('mn1');
-  await follow(mn1, createFile);
-  await mn1.run(['tee', '/root/ipmi.password'], { input: `${bmcPassword}\n` });
-  t.strictSame((await follow(mn1, askBmcs)).match(/^Status: .*/gm), ['Status: ON', 'Status: ON']);
-  return bmcs;
 }
 
 export function quickStartTests(distribution: Distribution): void {
@@ -96,6 +78,7 @@ export function quickStartTests(distribution: Distribution): void {
     copyFileSync(file, join(site.lab.sharedDirectory, basename(file)));
     await distribution.install(site);
     await site.lab.cluster.waitQuorate();
+    t.match(await type(mn2, 'corosync-cmapctl -g runtime.config.totem.consensus'), /= 600$/m, 'the consensus timeout');
   });
 
   test("a site in production, under its first host's own address", async (t) => {
@@ -126,7 +109,7 @@ export function quickStartTests(distribution: Distribution): void {
   });
 
   test('the set-up adopts the site', async (t) => {
-    await prepareFencing(t, site);
+    await prepareFencing(site.lab);
     const setUpFirst = () => follow(mn1, onFirst);
     await (distribution.aroundSetup?.(t, site, setUpFirst) ?? setUpFirst());
     await follow(mn2, onSecond);

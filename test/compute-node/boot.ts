@@ -24,6 +24,8 @@ export interface BootResult {
   readonly mac: string;
   /** The step that failed and why, such as "http of the kernel: connection refused". Absent if the node booted. */
   readonly failure?: string;
+  /** When the connection of its last status report was established, in ms since 1970. */
+  readonly connectedAt?: number;
   /** The last lease that it got. */
   readonly lease?: Lease;
   /** The addresses of all servers that it used or tried. */
@@ -38,14 +40,16 @@ export async function boot(card: Card, order: BootOrder): Promise<BootResult> {
   const began = performance.now();
   const node = new BootingNode(card, order);
   const failure = await node.run().catch((error: Error) => `${node.step}: ${error.message}`);
-  const { lease, servers, pausedMs } = node;
+  const { lease, connectedAt, servers, pausedMs } = node;
   const waitedMs = Math.round(performance.now() - began - pausedMs);
-  return { mac: order.mac, ...(failure && { failure }), ...(lease && { lease }), servers: [...servers], waitedMs };
+  const known = { ...(failure && { failure }), ...(lease && { lease }), ...(connectedAt && { connectedAt }) };
+  return { mac: order.mac, ...known, servers: [...servers], waitedMs };
 }
 
 class BootingNode {
   step = '';
   lease!: Lease;
+  connectedAt: number | undefined;
   pausedMs = 0;
   readonly servers = new Set<string>();
   readonly #signal: AbortSignal;
@@ -130,7 +134,10 @@ class BootingNode {
     const [master] = parameters.get('XCAT')?.split(':') ?? [];
     if (!master) throw new Error('the boot file names no xCAT server');
     const port = Number(parameters.get('XCATIPORT') ?? 3002);
-    const client = { from: this.lease.address, signal: this.#signal };
+    const onConnect = () => {
+      this.connectedAt = Date.now();
+    };
+    const client = { from: this.lease.address, signal: this.#signal, onConnect };
     const report = async () => reportStatus(client, await this.#server(master), port, status);
     await retry.repeat(retry.reportRetry, this.#signal, report);
   }

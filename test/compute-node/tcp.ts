@@ -11,6 +11,7 @@ export interface TcpClient {
   /** Firmware's timeouts for its SYN packets. Without them, the kernel retransmits as for any Linux program. */
   readonly timeouts?: readonly number[];
   readonly keepAliveMs?: number;
+  readonly onConnect?: () => void;
   /** Closes the connection. */
   readonly signal: AbortSignal;
 }
@@ -61,6 +62,7 @@ async function open(client: TcpClient, host: string, port: number): Promise<Sock
     const timer = timeout && setTimeout(() => socket.destroy(new Error('timeout')), timeout);
     try {
       await once(socket, 'connect');
+      client.onConnect?.();
       return keepAliveMs ? socket.setKeepAlive(true, keepAliveMs) : socket;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ECONNREFUSED') throw new Error('connection refused');

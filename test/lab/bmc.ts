@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { outsideNode } from './construction';
 import { addPackages } from './extra-packages';
 import { socketDirectoryInNode } from './fencing';
@@ -69,6 +69,28 @@ export class Bmcs {
   /** How long a power command takes to have its effect. The BMC answers meanwhile. */
   setDelay(node: LabNode, seconds: number): Promise<void> {
     return this.outside.writeFile(`${directoryOf(node)}/delay`, String(seconds));
+  }
+
+  /** The node dies, but keeps its power. Until `revive` it does not boot, like a server that spends minutes in its firmware. */
+  async crash(node: LabNode): Promise<void> {
+    writeFileSync(this.fileOf(node, 'crashed'), 'on');
+    await node.powerCut();
+  }
+
+  async revive(node: LabNode): Promise<void> {
+    await node.boot();
+    rmSync(this.fileOf(node, 'crashed'));
+  }
+
+  /** When the BMC first reported that the node is off, after `since`. Both are ms since 1970. */
+  confirmedOff(node: LabNode, since: number): number | undefined {
+    const reports = readFileSync(this.fileOf(node, 'log'), 'utf8').match(/^\d+(?= is off$)/gm) ?? [];
+    return reports.map(Number).find((at) => at >= since);
+  }
+
+  /** The path on the host. Entering the client would delay a crash that is being timed. */
+  private fileOf(node: LabNode, name: string): string {
+    return `/proc/${this.outside.initPid()}/root${directoryOf(node)}/${name}`;
   }
 }
 

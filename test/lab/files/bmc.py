@@ -1,7 +1,8 @@
 """A node's BMC: IPMI 2.0 in front of the lab's power switch. Usage: bmc.py NODE ADDRESS SOCKET DIRECTORY
 
 DIRECTORY holds the settings, which a test may change at any time: "password" for the user root, and "delay", the seconds until a power
-command takes effect. The log is written there too. The BMC goes into the background at once.
+command takes effect. While the file "crashed" exists, it holds the power state, and "on" does not boot the node. Each power command and
+reported state is written to "log", with its time in ms since 1970. The BMC goes into the background at once.
 """
 import http.client
 import os
@@ -15,6 +16,11 @@ from pyghmi.ipmi.bmc import Bmc
 
 node, address, switch = sys.argv[1:4]
 directory = pathlib.Path(sys.argv[4])
+crashed = directory / 'crashed'
+
+
+def log(event):
+    print(round(time.time() * 1000), event)
 
 
 def ask_switch(method, path):
@@ -37,8 +43,13 @@ class NodeBmc(Bmc):
     # Like a real BMC, it acknowledges a command at once, and reports the previous state until the command has taken effect.
     previous_state = None
 
+    def power_state(self):
+        return self.previous_state or (crashed.read_text() if crashed.exists() else ask_switch('GET', f'/nodes/{node}'))
+
     def get_power_state(self):
-        return self.previous_state or ask_switch('GET', f'/nodes/{node}')
+        state = self.power_state()
+        log(f'is {state}')
+        return state
 
     def power_off(self):
         self.begin('off')
@@ -47,13 +58,17 @@ class NodeBmc(Bmc):
         self.begin('on')
 
     def begin(self, action):
+        log(f'switching {action}')
         if self.previous_state is None:
-            self.previous_state = self.get_power_state()
+            self.previous_state = self.power_state()
             threading.Thread(target=self.complete, args=[action]).start()
 
     def complete(self, action):
         time.sleep(float((directory / 'delay').read_text()))
-        ask_switch('POST', f'/nodes/{node}/{action}')
+        if action == 'off' or not crashed.exists():
+            ask_switch('POST', f'/nodes/{node}/{action}')
+        if crashed.exists():
+            crashed.write_text(action)
         self.previous_state = None
 
 

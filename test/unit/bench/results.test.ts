@@ -8,9 +8,8 @@ import { type Look, secondsWithout } from '../../bench/watch';
 function run(nodeCounts: number[], ours: (series: Series) => number[] | false = () => false): Takeover[] {
   return planSeries(nodeCounts).flatMap((series) => {
     const rounds = series.side === 'stock' ? [20, 20, 20] : ours(series) || [2, 2, 2];
-    const tokenMs = series.token === 'lab' ? 1000 : 3000;
     return (['planned move', 'power cut'] as const).flatMap((event) =>
-      rounds.map((seconds) => ({ ...series, event, tokenMs, started: seconds, dns: seconds, xcat: seconds })),
+      rounds.map((seconds) => ({ ...series, event, started: seconds, dns: seconds, xcat: seconds })),
     );
   });
 }
@@ -39,16 +38,6 @@ test('tuned and untuned series are judged separately', async (t) => {
   t.notMatch(section(text, 'With `'), /missed/);
   t.match(section(text, 'Without `'), '| 0.45 | ± 0.00 | ≤ 0.4 | **missed** |');
   t.notOk(passed);
-});
-
-test('the power cut with the default token is reported, and counts in no ratio', async (t) => {
-  const { text, passed } = takeoverReport(
-    run([1], ({ token }) => token === 'default' && [30, 31, 35]),
-    [1],
-  );
-  t.match(text, "| 1000 ms, the lab's | 2.0 s (2.0 to 2.0) |");
-  t.match(text, "| 3000 ms, corosync's default | 31.0 s (30.0 to 35.0) |");
-  t.ok(passed);
 });
 
 test("the takeover time with many compute nodes is compared with xcatha's time with the fewest", async (t) => {

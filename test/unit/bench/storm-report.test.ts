@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { type Storm, stormReport } from '../../bench/storm-report';
+import { explainHang, type Storm, stormReport } from '../../bench/storm-report';
 
 const booted = { waitedMs: 3200 };
 const without = { dns: 2, dhcp: 2.4, tftp: 2, http: 1 };
@@ -7,8 +7,8 @@ const without = { dns: 2, dhcp: 2.4, tftp: 2, http: 1 };
 /** Two rounds of each takeover, in which the stock group loses a boot. */
 function storms(ours: Partial<Storm> = {}): Storm[] {
   const round = (['planned move', 'power cut'] as const).flatMap((event): Storm[] => [
-    { side: 'stock', event, timings: 'lab', boots: [booted, { failure: 'DHCP: no offer', waitedMs: 15_000 }], without },
-    { side: 'ours', event, timings: 'lab', boots: [booted, { waitedMs: 100 }], without, ...ours },
+    { side: 'stock', event, boots: [booted, { failure: 'DHCP: no offer', waitedMs: 15_000 }], without },
+    { side: 'ours', event, boots: [booted, { waitedMs: 100 }], without, ...ours },
   ]);
   return [...round, ...round];
 }
@@ -45,12 +45,12 @@ test("a service's outage may exceed that of DNS by at most half a second", async
 
 test('the report fails if a measurement is missing', async (t) => {
   t.match(stormReport([], ['lab']), { passed: false, text: /not measured/ });
-  t.match(stormReport(storms(), ['lab', 'site']), { passed: false, text: /site's timings \| xcatha .*not measured/ });
+  t.match(stormReport(storms(), ['lab', 'site']), { passed: false, text: /host crash \| xcatha .*not measured/ });
 });
 
-/** A power cut with a site's timings, in which xcatha loses boots for these reasons. */
+/** A crash on the quick start's pair, in which xcatha loses boots for these reasons. */
 function atSite(...failures: string[]): Storm[] {
-  const storm = { event: 'power cut', timings: 'site', without } as const;
+  const storm = { event: 'host crash', without } as const;
   return [
     { ...storm, side: 'stock', boots: [booted], fenced: 11.6 },
     { ...storm, side: 'ours', boots: [booted, ...failures.map((failure) => ({ failure, waitedMs: 0 }))], fenced: 11.9 },
@@ -62,9 +62,9 @@ test("a site's timings are reported beside the best case, with the steps that fa
   const { text, passed } = stormReport([...storms(), ...atSite(...failures)], ['lab', 'site']);
   t.ok(passed);
   t.match(text, '| power cut | xcatha | 0 of 4 |');
-  t.match(text, "| power cut with a site's timings | stock agents | 0 of 1 |");
-  t.match(text, `timings | xcatha | 2 of 3 | 3.2 s | ${failures.join(' (1); ')} (1) | missed, only where firmware`);
-  t.match(text, "| power cut with a site's timings, until fenced | 11.6 s | 11.9 s |");
+  t.match(text, '| host crash | stock agents | 0 of 1 |');
+  t.match(text, `host crash | xcatha | 2 of 3 | 3.2 s | ${failures.join(' (1); ')} (1) | missed, only where firmware`);
+  t.match(text, '| host crash, until fenced | 11.6 s | 11.9 s |');
   t.notMatch(text, 'planned move, until fenced');
 });
 
@@ -78,4 +78,18 @@ test("only firmware may give up, and only with a site's timings", async (t) => {
   t.notOk(passes('http of the root image: no answer'));
   const boots = [{ failure: 'DHCP of the firmware: no offer', waitedMs: 0 }];
   t.match(stormReport(storms({ boots }), ['lab']).text, /power cut \| xcatha .* \*\*missed\*\* \|/);
+});
+
+test('a report may hang only on a connection that was opened just before the active node was lost', async (t) => {
+  const lostAt = 100_000;
+  const hung = (connectedAt: number) => {
+    const boot = { mac: '', servers: [], waitedMs: 0, failure: 'report: the connection hangs', connectedAt };
+    return explainHang(boot, lostAt).failure ?? '';
+  };
+  t.equal(hung(lostAt - 150), 'report: the connection was too new to be reset');
+  t.ok(stormReport(atSite(hung(lostAt - 150)), ['site']).passed);
+  t.notOk(stormReport(atSite(hung(lostAt - 900)), ['site']).passed, 'an older one was listed');
+  t.notOk(stormReport(atSite(hung(lostAt + 9000)), ['site']).passed, 'a later one went to the new node');
+  const inMove = storms({ boots: [{ failure: hung(lostAt), waitedMs: 0 }] });
+  t.match(stormReport(inMove, ['lab']).text, /planned move \| xcatha .* \*\*missed\*\* \|/, 'a stop lists all');
 });

@@ -1,0 +1,34 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { removeArbiter } from './cluster-settings';
+import { switchGroups } from './groups';
+import type { Pair } from './pairs';
+import { type Incident, incidentEvents } from './quick-start-report';
+import { defineNodes, takeOver, timesText } from './takeovers';
+
+/** The interval of the monitor that notices a dead xcatd. */
+const monitorMs = { ours: 5000, stock: 30_000 };
+
+/** Causes each event on the quick start's pair, first under our group and then under the stock group. */
+export async function* measureIncidents(
+  pair: Pair,
+  rounds: number,
+  say: (line: string) => void,
+): AsyncGenerator<Incident> {
+  const { site } = pair;
+  const known = await defineNodes(site, 1);
+  for (const side of ['ours', 'stock'] as const) {
+    if (side === 'stock') {
+      await removeArbiter(site);
+      await switchGroups(site, 'ours');
+    }
+    for (const event of incidentEvents) {
+      for (let round = 0; round < rounds; round++) {
+        // A restart also restarts the monitor. Without this pause, each kill would come equally long before the next one.
+        if (event === 'killed xcatd') await sleep((monitorMs[side] * round) / rounds);
+        const times = await takeOver(pair, side, event, known);
+        say(`  ${side}, ${event}: ${timesText(times)}`);
+        yield { side, event, ...times };
+      }
+    }
+  }
+}

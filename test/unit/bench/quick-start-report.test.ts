@@ -1,0 +1,31 @@
+import { test } from 'tap';
+import { type Incident, incidentEvents, quickStartReport } from '../../bench/quick-start-report';
+
+/** Two equal rounds of each event. A move takes 7 s, and a lost host is confirmed to be off after 6 s. */
+function incidents(withoutKilledXcatd = 9): Incident[] {
+  const round = (['ours', 'stock'] as const).flatMap((side) =>
+    incidentEvents.map((event): Incident => {
+      if (event === 'planned move') return { side, event, started: 7, dns: 2, xcat: 5 };
+      if (event === 'killed xcatd') return { side, event, started: 10, dns: 0, xcat: withoutKilledXcatd };
+      return { side, event, started: 14, dns: side === 'ours' ? 10 : 18, xcat: 13, off: 6 };
+    }),
+  );
+  return [...round, ...round];
+}
+
+test('the time from the confirmed "off" until DNS answers is reported for a lost host, and is not judged', async (t) => {
+  const { text, passed } = quickStartReport(incidents());
+  t.match(text, '| host crash | xcatha | 6.0 s (6.0 to 6.0) | 4.0 s (4.0 to 4.0) | 10.0 s');
+  t.match(text, '| power loss | stock agents | 6.0 s (6.0 to 6.0) | 12.0 s (12.0 to 12.0) | 18.0 s');
+  t.match(text, '| planned move | xcatha |  |  | 2.0 s');
+  t.ok(passed);
+});
+
+test('a killed xcatd must answer again within twice the time of a planned move', async (t) => {
+  t.match(quickStartReport(incidents(14)), { passed: true, text: '| 2.00 | ± 0.00 | ≤ 2 | ok |' });
+  t.match(quickStartReport(incidents(15)), { passed: false, text: '| 2.14 | ± 0.00 | ≤ 2 | **missed** |' });
+});
+
+test('a run that ended early fails', async (t) => {
+  t.notOk(quickStartReport(incidents().filter(({ side }) => side === 'ours')).passed);
+});
