@@ -18,19 +18,6 @@ interface LockedPackage {
   readonly dev?: boolean;
 }
 
-/** The main licences that Bun's notice gives for Bun and the libraries that it links statically. Review them when upgrading Bun. */
-const bunLicenses = [
-  'MIT',
-  'LGPL-2.0-only',
-  'LGPL-2.1-only',
-  'Apache-2.0',
-  'BSD-2-Clause',
-  'BSD-3-Clause',
-  'ICU',
-  'IJG',
-  'Zlib',
-];
-
 /** The runtime dependencies in the lock file of the source tree `top`, and Bun if it is the runtime. Throws if one has no licence. */
 export function embeddedComponents(top: string, runtime: Runtime): Component[] {
   const read = (...path: string[]) => readFileSync(join(top, ...path), 'utf8');
@@ -46,12 +33,27 @@ export function embeddedComponents(top: string, runtime: Runtime): Component[] {
         .join('\n');
       return { name: path.replace(/.*node_modules\//, ''), version, licenses: [license], notice };
     });
-  if (runtime === 'node') return libraries;
+  return runtime === 'node' ? libraries : [bunComponent(top), ...libraries];
+}
+
+/**
+ * Bun and the software in it. Bun's own notice only names the licences, so bun/ adds the copyright notices, and the text of each licence in
+ * a file named after its SPDX id. Review both when upgrading Bun.
+ */
+function bunComponent(top: string): Component {
+  const read = (...path: string[]) => readFileSync(join(top, ...path), 'utf8');
   const { version } = JSON.parse(read('node_modules/bun/package.json')) as LockedPackage;
   // Of Bun's npm packages only this one has the notice, as a page of the manual.
   const page = read('node_modules/bun-types/docs/project', 'license.mdx').replace(/^---\n.*?\n---\n/s, '');
-  const notice = `Source code: https://github.com/oven-sh/bun, tag bun-v${version}\n${page}`;
-  return [{ name: 'Bun', version, licenses: bunLicenses, notice }, ...libraries];
+  const holders = read('packaging/notices/bun/holders.txt');
+  const named = [...holders.matchAll(/^\S.* \[(.+)\]$/gm)].flatMap(([, ids = '']) => ids.split(', '));
+  const licenses = [...new Set(named)].sort();
+  const notice = [
+    `Source code: https://github.com/oven-sh/bun, tag bun-v${version}\n${page}`,
+    `## Copyright notices\n\n${holders}`,
+    ...licenses.map((id) => `## Licence text: ${id}\n\n${read('packaging/notices/bun/licenses', `${id}.txt`)}`),
+  ].join('\n');
+  return { name: 'Bun', version, licenses, notice };
 }
 
 /** The text of THIRD-PARTY-NOTICES. */

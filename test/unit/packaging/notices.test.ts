@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { embeddedComponents, noticesText } from '../../../packaging/notices/components';
@@ -22,6 +22,24 @@ test('the notices have the licence text of every library that the bundler includ
 
 test('the notices of the executable name Bun and the LGPL library in it', async (t) => {
   t.match(noticesText(embeddedComponents(sourceTree, 'bun')), /^Bun \d.*JavaScriptCore.*LGPL/ms);
+});
+
+test("every library in Bun's own notice has an entry in holders.txt", async (t) => {
+  const read = (path: string) => readFileSync(join(sourceTree, path), 'utf8');
+  const listed = read('node_modules/bun-types/docs/project/license.mdx').match(/(?<=^\|[^|]*\[`)[^`]+/gm) ?? [];
+  const entries = read('packaging/notices/bun/holders.txt').split(/, | \[|\n/);
+  t.ok(listed.includes('brotli') && listed.includes('punycode'), 'both tables of the notice are read');
+  t.strictSame(
+    listed.filter((name) => !entries.includes(name)),
+    [],
+  );
+});
+
+test('the notices of the executable have the full text of each licence that Bun needs', async (t) => {
+  const [bun] = embeddedComponents(sourceTree, 'bun');
+  const files = readdirSync(join(sourceTree, 'packaging/notices/bun/licenses'));
+  t.strictSame(bun.licenses.map((id) => `${id}.txt`).sort(), files.sort());
+  t.match(bun.notice, /GNU LESSER GENERAL PUBLIC LICENSE.*END OF TERMS AND CONDITIONS/s);
 });
 
 test('a library without a licence file stops the build', async (t) => {
