@@ -52,7 +52,7 @@ teardown(async () => {
   await site?.lab.down();
 });
 
-test("a site in production, under its first host's own addresses", async (t) => {
+test("a production site runs under its first host's own addresses", async (t) => {
   const words = ['--extra-vip', `${secondNetwork.vip},eth1`, '--share', scheduler.directory, '--unit', scheduler.unit];
   site = await Site.fresh('adoption', (line) => t.comment(line), { secondNetwork: true, fencedBy: 'setup', words });
   active = site.lab.node('mn1');

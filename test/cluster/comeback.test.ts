@@ -14,7 +14,7 @@ const limitMs = 240_000;
 
 let site: Site;
 
-test('a management node on two hosts whose corosync has a network of its own', async (t) => {
+test('a pair is set up with a separate network for corosync', async (t) => {
   site = await Site.fresh('comeback', (line) => t.comment(line), { ...siteChoices, words: ['--prefer', 'mn1'] });
   for (const node of ['mn1', 'mn2']) await site.setUp(node);
   await site.waitActive();
@@ -77,7 +77,7 @@ test('the retry timer then brings the management node back, and logs that', asyn
   await active.run(['crm_resource', '--cleanup']);
 });
 
-test('xcatd dies until both nodes are banned: it is retried', async (t) => {
+test('if xcatd dies until both nodes are banned, the retry timer restarts it', async (t) => {
   while (!(await isGivenUp('xcat-services'))) {
     const on = await site.lab.cluster.activeNode('xcat-services');
     if (on !== undefined) await killXcatd(site.lab.node(on));
@@ -129,7 +129,7 @@ test('fencing is refused more than ten times: with --tune-cluster, Pacemaker goe
   await site.lab.cluster.waitQuorate();
 });
 
-test('the storage of the active node hangs while the other one is banned: that one takes over', async (t) => {
+test("a banned passive node takes over when the active node's storage hangs", async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
   await there.run(['attrd_updater', '--name', 'fail-count-xcat-vip#start_0', '--update', 'INFINITY']);

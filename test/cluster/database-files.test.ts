@@ -11,13 +11,15 @@ const mariadbSettings = '/etc/mysql/conf.d/site.cnf';
 
 test('database files and privileges', async (t) => {
   const site = await Site.fresh('database-files', (line) => t.comment(line), { engine: 'mariadb', movedBy: 'setup' });
-  await t.test('the set-up refuses files that would stay behind', (t) => refusesOutsideFiles(t, site));
+  await t.test('the set-up refuses database files outside the shared paths', (t) => refusesOutsideFiles(t, site));
   await t.test('the set-up refuses an account without privileges while xCAT still runs', (t) =>
     refusesWeakAccount(t, site),
   );
   for (const name of ['mn1', 'mn2']) await site.setUp(name);
   const active = await site.waitActive();
-  await t.test('check reports a table that was put elsewhere later', (t) => reportsOutsideFiles(t, site, active));
+  await t.test('check reports a table that was later moved out of the shared paths', (t) =>
+    reportsOutsideFiles(t, site, active),
+  );
   await t.test('stop with an invalid parameter ends the server', (t) => stopsServer(t, active));
 });
 

@@ -77,7 +77,7 @@ test('after the set-up, DHCP serves the bridge and names the virtual address onl
   t.same(await dhcpFindings(active), healthy);
 });
 
-test('check finds what an earlier release has left, and the set-up corrects it', async (t) => {
+test('check reports the DHCP settings of an earlier release, and the set-up corrects them', async (t) => {
   const dropIn = `/run/systemd/system/${site.names.dhcpd}.service.d/50-xcatha.conf`;
   await active.run(['sed', '-i', '/^ExecCondition=/d', dropIn]);
   // The deep monitor may restore that line at any moment.

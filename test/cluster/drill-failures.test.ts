@@ -10,7 +10,7 @@ let site: Site;
 let home: LabNode;
 let standby: LabNode;
 
-test('a pair with a mail alert', async (t) => {
+test('a pair is set up with a mail alert', async (t) => {
   site = await Site.fresh('drill-failures', (line) => t.comment(line));
   await site.xcat(site.lab.node('mn1'), 'chdef', '-t', 'site', 'dhcpbackend=kea');
   await collectMail(site);

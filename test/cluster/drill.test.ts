@@ -31,7 +31,7 @@ function journal(node: LabNode): Promise<string> {
   return node.run(['journalctl', '--output=cat', '-t', 'xcatha-failover']);
 }
 
-test('a pair with a mail alert and metrics', async (t) => {
+test('a pair is set up with a mail alert and metrics', async (t) => {
   site = await Site.fresh('drill', (line) => t.comment(line));
   const { outside, nodes } = site.lab;
   await outside.run(['ssh-keygen', '-q', '-N', '', '-t', 'ed25519', '-f', '/root/key']);
@@ -91,7 +91,7 @@ test('a drill that is killed leaves no constraint, and the management node runs'
   await waitUntil(async () => (await guards()).trim() === '', patienceMs, 'the guard has ended');
 });
 
-test('the metrics are written also where the cluster does not answer', async (t) => {
+test('the metrics are written even if the cluster does not answer', async (t) => {
   const passive = site.other(await site.waitActive());
   t.match(await metrics(passive), /^xcatha_cluster_up 1$[\s\S]*^xcatha_management_node_up\{.*\} 1$/m);
   await passive.run(['systemctl', 'stop', 'pacemaker']);

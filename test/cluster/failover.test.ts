@@ -16,7 +16,7 @@ let site: Site;
 let roles: Roles;
 let active: LabNode;
 
-test('a management node on two hosts', async (t) => {
+test('a pair is set up', async (t) => {
   site = await Site.fresh('failover', (line) => t.comment(line));
   roles = new Roles(site);
   await roles.rememberNames();
@@ -117,7 +117,7 @@ test('a second move is refused while the first is in progress', async (t) => {
   t.same(await moveConstraints(), []);
 });
 
-test("an administrator's own move is left alone", async (t) => {
+test("an administrator's move constraint is not removed", async (t) => {
   const ban = ['--resource', 'g-xcat', '--node', site.other(active).name];
   await active.run(['crm_resource', '--ban', ...ban]);
   const refused = await failover(active, '-d');

@@ -37,7 +37,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
     for (const [title, scenario] of Object.entries(scenarios)) test(title, (t) => scenario(t, site));
   };
 
-  test('two fresh hosts', async (t) => {
+  test('two hosts boot with xCAT and without a set-up', async (t) => {
     const name = profile === 'debian12' ? `life-${engine}` : `life-${profile}`;
     site = await Site.fresh(name, (line) => t.comment(line), choices);
     await addKeptName(site);
@@ -45,7 +45,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
 
   addScenarios(before);
 
-  test('two set-ups make a running management node', async (t) => {
+  test('after the set-up of both nodes, the management node runs', async (t) => {
     roles = new Roles(site);
     await roles.rememberNames();
     await roles.setUpFirst();
@@ -134,7 +134,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
     await comesBack(t, 'xcatd');
   });
 
-  test('a power cut while a client writes: the other node takes over, with all that was acknowledged', async (t) => {
+  test('after a power cut while a client writes, the other node has every acknowledged write', async (t) => {
     const writer = await Writer.start(site);
     await waitUntil(() => writer.acknowledged.length >= 5, 60_000, 'the client has written');
     const dead = active;

@@ -60,7 +60,7 @@ function settle(): Promise<string> {
   return mn2.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: 200_000 });
 }
 
-test('a pair whose hosts a client knows by their own keys', async (t) => {
+test("a pair is set up, and a client knows each host's own ssh key", async (t) => {
   site = await Site.fresh('local-state', (line) => t.comment(line));
   [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   const { outside, vip } = site.lab;

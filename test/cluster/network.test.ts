@@ -47,7 +47,7 @@ async function finding(node: LabNode, id: string): Promise<string> {
   return `${found?.state}: ${found?.evidence}`;
 }
 
-test('a management node on PostgreSQL, with Kea', async (t) => {
+test('a pair is set up with PostgreSQL and Kea', async (t) => {
   site = await Site.fresh('network', (line) => t.comment(line), { engine: 'postgresql', movedBy: 'setup' });
   await site.xcat(site.lab.node('mn1'), 'chdef', '-t', 'site', 'dhcpbackend=kea');
   // An administrator has moved the zones to a larger disk.

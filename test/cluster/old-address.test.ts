@@ -42,7 +42,7 @@ test("the old address is the host's first one, and its new address the second", 
   await boots(t);
 });
 
-test('the set-up takes the address over, and has nothing to change for the nodes', async (t) => {
+test('the set-up takes the address over, and the compute nodes need no change', async (t) => {
   t.notMatch(await site.setUp('mn1'), /xdsh/);
   t.match(await first.run(['ip', '-brief', 'address', 'show', 'eth0']), `${first.address}/24`, 'the new address stays');
   const record = JSON.parse(await first.readFile(`${site.directory}/.xcatha/nodes/mn1.json`));
@@ -56,7 +56,7 @@ test('the set-up takes the address over, and has nothing to change for the nodes
   t.strictSame(await survey(site, active, site.lab.vip), served, "the site's services and data are unchanged");
 });
 
-test('the other host serves them under the same address, name and certificate', async (t) => {
+test('the other host serves the compute nodes under the same address, name and certificate', async (t) => {
   const active = await site.move('mn2');
   await site.waitServed();
   await active.run(['crm_resource', '--wait', '--timeout=240s'], { timeoutMs: 300_000 });
@@ -73,7 +73,7 @@ test('the other host serves them under the same address, name and certificate', 
   );
 });
 
-test("after an administrator's makedns -n there, DNS stays off the public interface, and the secondary learns", async (t) => {
+test('after makedns -n on the other host, DNS stays off the public interface, and the secondary is updated', async (t) => {
   const active = site.lab.node('mn2');
   await site.xcat(active, 'makedns', '-n');
   const listeners = await active.run(['ss', '--no-header', '--listening', '--udp', '--numeric', 'sport = :53']);

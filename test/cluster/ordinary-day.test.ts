@@ -28,7 +28,7 @@ const onSingleHost = new Map<string, Cost>();
 
 teardown(() => site?.lab.down());
 
-test('a lived-in site serves everything', async (t) => {
+test('before the set-up, the single host provides all services', async (t) => {
   site = await Site.fresh(process.env.LAB ?? 'ordinary-day', (line) => t.comment(line));
   const node = site.lab.node('mn1');
   await liveIn(site, node);
@@ -43,7 +43,7 @@ test('a lived-in site serves everything', async (t) => {
 });
 
 for (const [name, row] of rows) {
-  test(`single host: ${name} has the effect that the table gives`, async (t) => {
+  test(`single host: ${name} has the expected effect`, async (t) => {
     const node = site.lab.node('mn1');
     const { breaks = [], fails = false } = row;
     const interruptions = await watchUnits(node);
@@ -56,7 +56,7 @@ for (const [name, row] of rows) {
   });
 }
 
-test('after the set-up, the pair serves everything', async (t) => {
+test('after the set-up, the pair provides all services', async (t) => {
   await shell(site.lab.node('mn1'), `rm ${singleHostDropIn}; systemctl daemon-reload`);
   for (const { name } of site.lab.nodes) await site.setUp(name);
   await servesAllBut(t, await site.waitActive(), site.lab.vip, []);
@@ -64,7 +64,7 @@ test('after the set-up, the pair serves everything', async (t) => {
 });
 
 for (const [name, row] of rows) {
-  test(`pair: ${name} costs no more than on a single host`, async (t) => {
+  test(`pair: ${name} disrupts no more than on a single host`, async (t) => {
     const node = await site.waitActive();
     const single = onSingleHost.get(name);
     const interruptions = await watchUnits(node);

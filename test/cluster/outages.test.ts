@@ -17,7 +17,7 @@ const database = engine === 'sqlite' ? [] : [namesOf.debian12[engine].unit];
 
 let site: Site;
 
-test('a management node on two hosts', async (t) => {
+test('a pair is set up', async (t) => {
   site = await Site.fresh('outages', (line) => t.comment(line), { engine });
   for (const node of ['mn1', 'mn2']) await site.setUp(node);
   await site.waitActive(undefined, limitMs);
@@ -82,7 +82,7 @@ test("a reboot during an administrator's makedns -n: Pacemaker stops the service
   t.equal(await site.client.resolve(site.fullName, generousMs), site.lab.vip);
 });
 
-test('a reboot while xcatd starts: the start gives up, and the node is not barred afterwards', async (t) => {
+test('a reboot aborts the start of xcatd, and the node is not banned afterwards', async (t) => {
   const active = await settled();
   await holdBack(active, 'start xcatd', () => active.run(['systemctl', 'kill', '-s', 'KILL', 'xcatd']));
   await active.reboot(limitMs);

@@ -62,7 +62,7 @@ async function finding(node: LabNode, id: string): Promise<object> {
   return results.find((result: { id: string }) => result.id === id);
 }
 
-test('a site runs a service of its own, and bad options change nothing', async (t) => {
+test('invalid --share and --unit options change nothing on a site with its own service', async (t) => {
   site = await Site.fresh('own-services', (line) => t.comment(line));
   [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   const script = `cat ${key} >> ${spool}/events; trap "echo stopped >> ${spool}/events; exit 0" TERM; sleep infinity & wait`;
@@ -174,7 +174,7 @@ test('a run that is killed while the units are stopped can be rolled back, or co
   t.equal(await mn1.run(['cat', `${site.directory}/srv/later/file`]), 'data\n');
 });
 
-test('a path and a unit are added to the running pair: no write is lost, and xcatd keeps running', async (t) => {
+test('adding a path and a unit to the running pair loses no write, and xcatd keeps running', async (t) => {
   const writer =
     'n=0; while [ ! -e /run/enough ]; do n=$((n+1)); echo $n > /srv/notes/$n; echo $n > /run/count; sleep 0.02; done';
   await addUnit(mn2, 'report', 'ExecStart=/bin/sleep infinity');
@@ -204,7 +204,7 @@ test('a path and a unit are added to the running pair: no write is lost, and xca
   t.same([group, failures, degraded, notes], ['running', [], [], []]);
 });
 
-test('logs that rsyslog keeps open are shared, and a unit that one node lacks does not hold xCAT back', async (t) => {
+test('logs that rsyslog keeps open are shared, and a unit that one node lacks does not block xCAT', async (t) => {
   for (const node of [mn1, mn2]) {
     await node.writeFile('/etc/rsyslog.d/xcat-cluster.conf', `local4.* ${log}\n`, 0o644);
     await sh(node, 'mkdir -p /var/log/xcat /var/log/consoles; systemctl enable rsyslog; systemctl restart rsyslog');
@@ -232,7 +232,7 @@ test('logs that rsyslog keeps open are shared, and a unit that one node lacks do
   t.strictSame(site.holders(), ['mn1'], 'not even when xcatd restarts');
 });
 
-test('a critical unit moves xCAT to where it can run', async (t) => {
+test('xCAT moves to the node on which a critical unit can run', async (t) => {
   t.match(await mustSetUp(mn1, '--unit', 'report:critical'), /registered/);
   await site.waitActive('mn2');
   await idle(mn2);
@@ -252,7 +252,7 @@ test('without Pacemaker, xcatha-failover starts and stops the units and attaches
   await idle(mn2);
 });
 
-test('a removal copies the paths back, and the units go on where the data is', async (t) => {
+test('a removal copies the paths back, and the units keep running on the node with the data', async (t) => {
   const events = await lines(mn2, `${spool}/events`);
   for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove'], patient);
   await mn2.run(['rm', '-r', site.directory]);

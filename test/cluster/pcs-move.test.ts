@@ -29,7 +29,7 @@ async function reportedAsDegraded(node: LabNode): Promise<string[]> {
   return JSON.parse((await node.exec(['xcatha-setup', 'status', '--json'])).stdout).degraded;
 }
 
-test('a pair with a labelled disk', async (t) => {
+test('a pair is set up on a disk that is named by its label', async (t) => {
   const choices = {
     profile: 'debian13',
     directory: '/srv/xcat',

@@ -66,7 +66,7 @@ test("xCAT's settings for directories and ports are followed", async (t) => {
   });
   await resolves('cn1', '10.88.0.11');
 
-  await t.test('the removal copies it back', async (t) => {
+  await t.test('the removal copies the new image back', async (t) => {
     await mn1.writeFile('/srv/tftp/file', 'second\n');
     await mn1.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
     t.notMatch(await mn1.readFile('/proc/self/mountinfo'), / \/srv\//);

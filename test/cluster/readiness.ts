@@ -119,7 +119,7 @@ export function readinessTests(engine: EngineName): void {
   for (const [title, damages] of Object.entries(damagesFor(engine)))
     test(title, (t) => showAndClear(t, damages, active, passive));
 
-  test('a firewall that lets the services in at the virtual address alone is no fault', async (t) => {
+  test('a firewall that opens the ports only for the virtual address is accepted', async (t) => {
     const rules = [`ip daddr ${site.lab.vip} accept`, 'th dport { 53, 67, 69, 80, 3001, 3002 } drop'];
     await passive.run([
       'nft',

@@ -9,14 +9,14 @@ setFileTimeout(900_000);
 
 let site: Site;
 
-test('a management node on two hosts that check the network', async (t) => {
+test('a pair is set up with --ping', async (t) => {
   const words = ['--ping', network.outside];
   site = await Site.fresh('records', (line) => t.comment(line), { ...siteChoices, profile: 'debian13', words });
   for (const node of ['mn1', 'mn2']) await site.setUp(node);
   await site.waitActive();
 });
 
-test('the passive node has a fail count and no record of the failure: it takes over all the same', async (t) => {
+test('a passive node with a fail count but no recorded failure still takes over', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
   // What a restart of its controller leaves of a failed start.
@@ -30,7 +30,7 @@ test('the passive node has a fail count and no record of the failure: it takes o
   await here.run(['crm_resource', '--cleanup']);
 });
 
-test('a failover ends although the first result of a monitor is "degraded"', async (t) => {
+test('a failover completes although the first result of a monitor is "degraded"', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
   // The move is judged by the CIB, which gets the attribute later than attrd has it.

@@ -22,7 +22,7 @@ const warningsIn = (text: string) => text.match(/(?<= s warning: ).*/g);
 const booted = () => node.run(['cat', ...bootFiles]);
 const naming = (address: string) => original.replaceAll(new RegExp(`${own}\\b`, 'g'), address);
 
-test('the plan shows what names the host, and changes nothing', async (t) => {
+test('the plan lists the references to the first host, and changes nothing', async (t) => {
   site = await Site.fresh('references', (line) => t.comment(line), { words: ['--nodes', 'mn1'] });
   node = site.lab.node('mn1');
   await xcat(`mkdir -p /install/netboot/img /tftpboot/boot/grub2
@@ -46,7 +46,7 @@ test('the plan shows what names the host, and changes nothing', async (t) => {
   t.equal(await booted(), original);
 });
 
-test('the set-up corrects the copy, and every node boots what it would have booted', async (t) => {
+test("the set-up corrects the shared copy, and each node's next boot action stays the same", async (t) => {
   printed = await site.setUp('mn1');
   t.match(printed, 'warning: nodes now mount /state from the virtual address');
   t.same(warningsIn(printed.slice(printed.indexOf('finished with'))), planned, 'the plan had all warnings');

@@ -11,7 +11,7 @@ setFileTimeout(1_700_000);
 let site: Site;
 let node: LabNode;
 
-test('two fresh hosts', async (t) => {
+test('two hosts boot with xCAT and without a set-up', async (t) => {
   site = await Site.fresh('refusals', (line) => t.comment(line));
   node = site.lab.node('mn1');
 });

@@ -20,7 +20,7 @@ function addLoopDevices(node: LabNode): Promise<string> {
   return node.run(['sh', '-ec', script]);
 }
 
-test('a pair with --device outlives its hosts, and its disk', async (t) => {
+test('a pair with --device loses a host, and then its disk', async (t) => {
   const words = ['--device', disk, '--fstype', 'ext4', '--mount-options', 'loop', '--prefer', 'mn1', '--serve-at-once'];
   const site = await Site.fresh('replacement', (line) => t.comment(line), {
     ...{ directory: '/srv/xcat', words, fencedBy: 'setup' },
@@ -102,7 +102,7 @@ test('a pair with --device outlives its hosts, and its disk', async (t) => {
     t.notMatch(await configuration(mn2), 'xcatha-relay');
   });
 
-  await t.test('it takes over after a power cut', async (t) => {
+  await t.test('the new host takes over after a power cut', async (t) => {
     await takeOver(t, site, mn1, mn2);
     t.strictSame(await survey(site, mn2, site.lab.vip), served, "the site's services and data are unchanged");
   });

@@ -13,7 +13,7 @@ setFileTimeout(1_800_000);
 
 const choices = { engine: 'postgresql', movedBy: 'setup', words: ['--prefer', 'mn1'] } as const;
 
-test('a site comes back on new hosts, and from dumpxCATdb', async (t) => {
+test('a site is restored on new hosts, and from dumpxCATdb', async (t) => {
   const old = await Site.fresh('backup-restore-old', (line) => t.comment(line), choices);
   t.teardown(() => old.lab.down());
   await liveIn(old, old.lab.node('mn1'));

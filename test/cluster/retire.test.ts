@@ -77,7 +77,7 @@ async function findingsOf(node: LabNode): Promise<string[]> {
     .map(({ id, evidence }) => `${id}: ${evidence}`);
 }
 
-test('a lived-in pair with a node in a second network', async (t) => {
+test('a production site with a node in a second network is set up as a pair', async (t) => {
   site = await Site.fresh('retire', (line) => t.comment(line), { secondNetwork: true, words: ['--prefer', 'mn1'] });
   [active, passive] = [site.lab.node('mn1'), site.lab.node('mn2')];
   await sh(active, 'mkdef cn3 groups=all,far ip=10.89.0.13 mac=52:54:00:00:00:13 netboot=pxe arch=x86_64');
@@ -101,14 +101,14 @@ test('a lived-in pair with a node in a second network', async (t) => {
   pid = await xcatdPid();
 });
 
-test('the options are added', async (t) => {
+test('paths, units and an address are added to the pair', async (t) => {
   for (const node of [active, passive]) await node.run(['xcatha-setup', ...added], limit);
   await waitIdle(site);
   await sh(active, `rm ${spool}/old; echo new > ${spool}/new; echo new > ${key}`);
   t.match(await secondNetworkSnapshot(), new RegExp(`xcatmaster=${address}[^]*XCAT=${address}[^]*\n${address}\n1\n$`));
 });
 
-test('what cannot be retired is refused, and nothing changes', async (t) => {
+test('invalid retire requests are refused, and nothing changes', async (t) => {
   const found = await configuration();
   const refused = async (node: LabNode, words: string[], stderr: RegExp) =>
     t.match(await node.exec(['xcatha-setup', 'retire', ...words], limit), { code: 2, stderr }, String(stderr));
@@ -144,7 +144,7 @@ test('a run that is killed before it has changed the cluster is rolled back', as
   t.equal(await sh(active, `mountpoint -q ${spool}; ls -d ${spool}* ${key}*`), `${key}\n${spool}\n`);
 });
 
-test('a run that is killed in one step after another ends with all of it retired, and the group not restarted', async (t) => {
+test('a retire run that is killed at each step in turn completes without restarting the group', async (t) => {
   const writer = `n=0; until [ -e /run/enough ]; do n=$((n+1)); : > ${spool}/job$n; echo $n > /run/count; sleep 0.05; done`;
   await active.writeFile('/root/writer', writer);
   await active.run(['systemd-run', '--unit=writer', 'sh', '/root/writer']);
@@ -166,7 +166,7 @@ test('a run that is killed in one step after another ends with all of it retired
   t.strictSame(await survey(site, active, site.lab.vip), before, "the site's services and data are unchanged");
 });
 
-test('the other host is reported until it has the data too', async (t) => {
+test('check warns until the other host also has the retired data', async (t) => {
   t.match(await findingsOf(passive), [
     /^data-retired: mn2 still has its old content of \/var\/spool\/jobd and \/etc\/jobd.key$/,
   ]);
@@ -184,7 +184,7 @@ test('the other host is reported until it has the data too', async (t) => {
   }
 });
 
-test('a path can be shared again; a backup, a move and a removal leave alone what is retired', async (t) => {
+test('a path can be shared again; a backup, a move and a removal ignore retired paths', async (t) => {
   await active.run(['xcatha-setup', '--share', key], limit);
   await sh(active, `echo newer > ${key}; echo local > ${spool}/new`);
   t.comment(await active.run(['xcatha-setup', 'retire', '--share', key], limit));

@@ -37,7 +37,7 @@ test('the set-up shows what is mounted below the data, and does not copy pseudo 
   t.strictSame(copied.trim().split('\n').sort(), ['dev', 'etc', 'etc/motd', 'proc']);
 });
 
-test("what xCAT's commands have reported as done is on the disk", async (t) => {
+test("the results of xCAT's commands are on the disk when they return", async (t) => {
   const flushing = async () => (await check(active)).find(({ id }) => id === 'services-flush');
   t.match(await flushing(), { state: 'ok' });
   // Without these two, only the commands themselves can save their results.
@@ -54,7 +54,7 @@ test("what xCAT's commands have reported as done is on the disk", async (t) => {
   await active.run(['systemctl', 'start', 'xcatha-carry.path']);
 });
 
-test('a planned move unmounts what an image build has left, and nothing else', async (t) => {
+test('a planned move unmounts the leftover mounts of an image build, and no others', async (t) => {
   const former = active;
   const ownMounts = () => former.run(['findmnt', '--submounts', '--noheadings', '--output=TARGET', '/dev']);
   const before = await ownMounts();
@@ -70,7 +70,7 @@ test('a planned move unmounts what an image build has left, and nothing else', a
   t.notMatch(everywhere, `${directory}${image}`);
 });
 
-test('a takeover works on a full disk, again and again', async (t) => {
+test('repeated takeovers succeed on a full disk', async (t) => {
   await fillBlocks();
   const former = active;
   await former.powerCut();

@@ -35,7 +35,7 @@ export function weekTests(choices: SiteChoices): void {
     observer = Observer.watch(site);
   });
 
-  test('Monday: 200 nodes are defined, and DNS, DHCP and the consoles are told of them', async (t) => {
+  test('Monday: 200 nodes are defined and added to DNS, DHCP and the consoles', async (t) => {
     await defineNodes();
     for (const words of [['makehosts'], ['makedns'], ['makedhcp', '-a'], ['makeconservercf']]) {
       await site.xcat(active, ...words);
@@ -43,7 +43,7 @@ export function weekTests(choices: SiteChoices): void {
     await isWhole(t);
   });
 
-  test('Tuesday: new certificates', async (t) => {
+  test('Tuesday: the certificates are renewed', async (t) => {
     const before = await authority();
     const since = observer.now();
     await site.xcat(active, 'xcatconfig', '-c');
@@ -72,7 +72,7 @@ export function weekTests(choices: SiteChoices): void {
   });
 
   if (engine !== 'sqlite') {
-    test('Thursday: a new password for the database', async (t) => {
+    test('Thursday: the database password is changed', async (t) => {
       await changePassword();
       await active.run(['systemctl', 'restart', 'xcatd']);
       await site.waitServed();
@@ -80,7 +80,7 @@ export function weekTests(choices: SiteChoices): void {
     });
   }
 
-  test('Friday: xcatd is restarted by hand, again and again', async (t) => {
+  test('Friday: xcatd is repeatedly restarted by hand', async (t) => {
     for (let time = 0; time < 2; time++) {
       await active.run(['systemctl', 'restart', 'xcatd'], limit);
       await site.waitServed();
@@ -89,7 +89,7 @@ export function weekTests(choices: SiteChoices): void {
     await isWhole(t);
   });
 
-  test('Saturday: a power cut', async (t) => {
+  test('Saturday: the active node loses power', async (t) => {
     t.equal(site.lab.fencings().length, 0, 'no node has been fenced so far');
     const dead = active;
     await dead.powerCut();
@@ -100,7 +100,7 @@ export function weekTests(choices: SiteChoices): void {
     await site.lab.cluster.waitQuorate();
   });
 
-  test('Sunday: nothing is lost, no failure is counted, and all is well', async (t) => {
+  test('Sunday: no data is lost, no failure is counted, and the pair is healthy', async (t) => {
     await isWhole(t);
     t.equal(site.lab.fencings().length, 1, 'only the power cut caused fencing');
     t.notMatch(await active.run(['cibadmin', '-Q', '-o', 'status']), /name="fail-count-/, 'no failure is counted');

@@ -42,7 +42,7 @@ function writeSuperblock(device: string, magic: number, uuid: string): void {
   closeSync(file);
 }
 
-test('a blank disk is taken, also through a link; other files are not', async (t) => {
+test('a blank disk is accepted, also through a link, and other files are refused', async (t) => {
   const device = await loopDevice(t);
   const link = join(t.testdirName, 'link');
   symlinkSync(device, link);
@@ -67,7 +67,7 @@ test('any signature is refused, also on the disk of an interrupted run', async (
 });
 
 for (const bytes of [32 * mib, 32 * mib + 1536]) {
-  test(`DRBD's meta-data counts as ours only with the mark of the data set: ${bytes} bytes`, async (t) => {
+  test(`DRBD's meta-data is recognised as xcatha's only if it has the data set's mark: ${bytes} bytes`, async (t) => {
     const device = await loopDevice(t, bytes);
     for (const magic of [0x8374026b, 0x8374026c, 0x8374026d]) {
       writeSuperblock(device, magic, 'ffffffffffffffff');

@@ -54,7 +54,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
     ['everything decided, in an upgraded cluster', fullModel(newDrbd)],
   ];
   for (const [number, [title, model]] of cases.entries()) {
-    await t.test(`three formats, one CIB: ${title}`, async (t) => {
+    await t.test(`crm, pcs and XML give the same CIB: ${title}`, async (t) => {
       const fresh = async (format: string) => {
         const file = await freshCib(node, `format-${number}-${format}`);
         if (title.endsWith('upgraded cluster')) await onFile(node, file, ['cibadmin', '--upgrade', '--force']);
@@ -118,47 +118,50 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
     t.ok(started.indexOf('xcat-network') > started.indexOf('xcat-shareddata'), 'DNS and DHCP behind the data');
   });
 
-  await t.test('what dies is restarted alone; what fails for good moves all, or stays behind', async (t) => {
-    const running = '/root/cib/running.xml';
-    const cibFile = await freshCib(node, 'failing');
-    await load(node, 'cib', render(buildModel(usual, { prefer: 'mn1' }), 'cib', templates), cibFile);
-    await simulateAll(node, cibFile, running);
-    t.same((await registrar(node, { action: 'status', cibFile: running })).activeNode, 'mn1');
+  await t.test(
+    'a failed member restarts with its dependents; at its threshold it moves the group, or stays stopped',
+    async (t) => {
+      const running = '/root/cib/running.xml';
+      const cibFile = await freshCib(node, 'failing');
+      await load(node, 'cib', render(buildModel(usual, { prefer: 'mn1' }), 'cib', templates), cibFile);
+      await simulateAll(node, cibFile, running);
+      t.same((await registrar(node, { action: 'status', cibFile: running })).activeNode, 'mn1');
 
-    const whole = ['vip', 'shareddata', 'network', 'db', 'services'];
-    for (const [member, restarted] of [
-      ['network', ['network']],
-      ['services', ['services']],
-      ['db', ['db', 'services']],
-      ['shareddata', ['shareddata', 'network', 'db', 'services']],
-    ] as const) {
-      const interval = { network: 5, services: 5, db: 5, shareddata: 10 }[member];
-      const died = ['--op-inject', `xcat-${member}_monitor_${interval}000@mn1=7`];
-      const { stopped, started } = await simulateAll(node, running, '/root/cib/died.xml', died);
-      t.same([stopped, started].map(sorted), [restarted, restarted].map(sorted), `${member} has died`);
-    }
-    for (const member of ['network', 'services', 'db']) {
-      await node.writeFile('/root/cib/failed.xml', withFailures(await node.readFile(running), member, ['mn1']));
-      const moved = await simulateAll(node, '/root/cib/failed.xml', '/root/cib/moved.xml');
-      t.same(
-        [moved.stopped, moved.started].map(sorted),
-        [whole, whole].map(sorted),
-        `${member} fails on mn1: all move`,
-      );
-      t.same((await registrar(node, { action: 'status', cibFile: '/root/cib/moved.xml' })).activeNode, 'mn2');
-      const everywhere = withFailures(await node.readFile(running), member, ['mn1', 'mn2']);
-      await node.writeFile('/root/cib/failed.xml', everywhere);
-      const stayed = await simulateAll(node, '/root/cib/failed.xml', '/root/cib/stayed.xml');
-      const needing = member === 'db' ? ['db', 'services'] : [member];
-      t.same(
-        [sorted(stayed.stopped), stayed.started],
-        [sorted(needing), []],
-        `${member} fails everywhere: the rest stays`,
-      );
-    }
-  });
+      const whole = ['vip', 'shareddata', 'network', 'db', 'services'];
+      for (const [member, restarted] of [
+        ['network', ['network']],
+        ['services', ['services']],
+        ['db', ['db', 'services']],
+        ['shareddata', ['shareddata', 'network', 'db', 'services']],
+      ] as const) {
+        const interval = { network: 5, services: 5, db: 5, shareddata: 10 }[member];
+        const died = ['--op-inject', `xcat-${member}_monitor_${interval}000@mn1=7`];
+        const { stopped, started } = await simulateAll(node, running, '/root/cib/died.xml', died);
+        t.same([stopped, started].map(sorted), [restarted, restarted].map(sorted), `${member} has died`);
+      }
+      for (const member of ['network', 'services', 'db']) {
+        await node.writeFile('/root/cib/failed.xml', withFailures(await node.readFile(running), member, ['mn1']));
+        const moved = await simulateAll(node, '/root/cib/failed.xml', '/root/cib/moved.xml');
+        t.same(
+          [moved.stopped, moved.started].map(sorted),
+          [whole, whole].map(sorted),
+          `${member} fails on mn1: all move`,
+        );
+        t.same((await registrar(node, { action: 'status', cibFile: '/root/cib/moved.xml' })).activeNode, 'mn2');
+        const everywhere = withFailures(await node.readFile(running), member, ['mn1', 'mn2']);
+        await node.writeFile('/root/cib/failed.xml', everywhere);
+        const stayed = await simulateAll(node, '/root/cib/failed.xml', '/root/cib/stayed.xml');
+        const needing = member === 'db' ? ['db', 'services'] : [member];
+        t.same(
+          [sorted(stayed.stopped), stayed.started],
+          [sorted(needing), []],
+          `${member} fails everywhere: the rest stays`,
+        );
+      }
+    },
+  );
 
-  await t.test('DNS and DHCP stop last, and wait for nobody at the start', async (t) => {
+  await t.test('DNS and DHCP stop last, and do not wait for the database or xcatd to start', async (t) => {
     const cibFile = await freshCib(node, 'ordered');
     await load(node, 'cib', render(buildModel(usual), 'cib', templates), cibFile);
     await simulateAll(node, cibFile, '/root/cib/up.xml');

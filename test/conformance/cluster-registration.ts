@@ -140,7 +140,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.match(await difference(node, '/root/cib/before.xml', cibFile), /fence-all/, 'the device stays in the cluster');
   });
 
-  await t.test('what administrators set with their shells survives a change of ours', async (t) => {
+  await t.test('settings made with crm or pcs survive a new registration', async (t) => {
     const cibFile = await freshCib(node, 'administered');
     const job = { request: { ...request, after: 'fs' }, cibFile, backups: '/root/backups' };
     await registrar(node, { action: 'register', ...job });
@@ -173,7 +173,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.equal(await difference(node, '/root/cib/before-change.xml', cibFile), '', 'only that parameter has changed');
   });
 
-  await t.test('a running group of a version without xcat-network gets it, and nothing stops', async (t) => {
+  await t.test('xcat-network is added to a running group of an earlier release, and nothing stops', async (t) => {
     const cibFile = '/root/cib/former.xml';
     await node.writeFile(cibFile, recorded('cib-fenced.xml'));
     const options = { ...usual, ip: '10.88.0.100', directory: '/shared/xcat' };

@@ -26,7 +26,7 @@ test('on SQLite', async (t) => {
   );
 });
 
-test('on PostgreSQL: the agents that differ by it pass ocf-tester', async (t) => {
+test('on PostgreSQL, the agents that depend on the database pass ocf-tester', async (t) => {
   const agents = await lab;
   await setUpAnew(agents, onPostgresql.directory, 'postgresql');
   await testersOn(t, agents, onPostgresql, ['xcat-shareddata', 'xcat-db', 'xcat-services']);

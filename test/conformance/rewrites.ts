@@ -24,7 +24,7 @@ for (const server of servers) {
     }
   });
 
-  test(`${server} judges the new text of an included file, which is not installed for that`, async (t) => {
+  test(`${server} checks the new text of an included file before it is installed`, async (t) => {
     const included = `${file.path} part`;
     const valid = readFileSync(file.path, 'latin1');
     writeFileSync(file.path, server === 'kea-dhcp4' ? `<?include "${included}"?>` : `include "${included}";`);

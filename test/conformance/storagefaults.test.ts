@@ -30,10 +30,10 @@ for (const storage of storages) {
     await agents.install('bun');
     const before = await snapshot(agents);
     await storage.prepare(node);
-    await t.test('monitored', (t) => monitored(t, agents, storage));
-    await t.test('stopped', (t) => stopped(t, agents, storage));
-    await t.test('started', (t) => started(t, agents, storage));
-    await t.test('attached by bind mounts', (t) => bound(t, agents, storage));
+    await t.test('the fault begins while the group is monitored', (t) => monitored(t, agents, storage));
+    await t.test('the group is stopped under the fault', (t) => stopped(t, agents, storage));
+    await t.test('each member is started under the fault', (t) => started(t, agents, storage));
+    await t.test('stop removes the bind mounts of the failed storage', (t) => bound(t, agents, storage));
     await storage.remove(node);
     t.equal(await snapshot(agents), before, 'the node is as it was');
   });

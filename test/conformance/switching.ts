@@ -30,7 +30,7 @@ for (const [layout, prepare] of [
   ['a directory', ':'],
   ['a separate file system', ownFileSystem],
 ] as const) {
-  test(`${layout}: what a download and a job write under the mount arrives in the shared data`, async (t) => {
+  test(`${layout}: late writes of a download and a job to the covered directory reach the shared data`, async (t) => {
     const node = newNode(t);
     node.shell(prepare);
     await listLocal(node.attachment);

@@ -244,7 +244,7 @@ function once(edit: Edit, name: string): Edit {
   return (cib) => (cib.includes(`name="${name}"`) ? cib : edit(cib));
 }
 
-test('on random states the verdict is "ready" exactly where the scheduler starts everything', async (t) => {
+test('for random cluster states, the verdict is "ready" if and only if the scheduler starts everything', async (t) => {
   const seen = new Set<boolean>();
   for (let seed = 1; seed <= Number(process.env.STATES ?? 40); seed++) {
     const random = new Random(`takeover ${seed}`);

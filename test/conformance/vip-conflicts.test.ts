@@ -9,13 +9,13 @@ setFileTimeout(1_800_000);
 
 vipTests('vip-conflicts', {
   'an address that another host answers for is refused': takenAddress,
-  'another host that answers later is a warning': duplicateAddress,
+  'a duplicate address that appears later degrades the resource': duplicateAddress,
   'without arping, ping detects a conflict': withoutArping,
   'with an incompatible arping, ping detects a conflict': otherArping,
   'an IPv6 address that another host answers for is refused': takenIpv6,
   'an IPv6 conflict is detected although duplicate address detection is off': detectionOff,
   'an IPv6 address that another host claims later is given up by the kernel': givenUp,
-  'an IPv6 address that another host answers for later is a warning, where ndisc6 can ask': duplicateIpv6,
+  'a duplicate IPv6 address that appears later degrades the resource if ndisc6 is installed': duplicateIpv6,
 });
 
 /** The first complaint of the deep monitor. Right after a start it does not ask the network again. */

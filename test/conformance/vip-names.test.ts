@@ -10,9 +10,9 @@ setFileTimeout(1_800_000);
 vipTests('vip-names', {
   'unusual name resolution files work, and are restored byte for byte': oddFiles,
   'the hosts file or nsswitch.conf is a link': linkedFiles,
-  'files that cannot be changed are a warning, and the address comes up all the same': immutableFiles,
+  'immutable name files only degrade the resource, and the address still starts': immutableFiles,
   'external changes to the host name or name resolution degrade the resource': drift,
-  'files that are saved with CRLF on the active node lose our lines at the stop': savedWithCrlf,
+  "stop removes xcatha's lines from files that were saved with CRLF meanwhile": savedWithCrlf,
   'a resolv.conf that another program writes is left alone': foreignResolvConf,
   'a generated resolv.conf that lists the address first is accepted': foreignButRight,
   'with systemd-resolved the host asks the address, and named can forward to the stub': systemdResolved,

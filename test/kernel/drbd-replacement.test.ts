@@ -13,7 +13,9 @@ test('a pair on DRBD loses both hosts in turn, and then its file system', async 
     await replaceHost(t, site, first);
     await rejoin(site, first);
   });
-  await t.test('the other one by a host with another name and address', (t) => replaceHost(t, site, second, true));
+  await t.test('the other host is replaced by one with another name and address', (t) =>
+    replaceHost(t, site, second, true),
+  );
 
   await t.test('a backup is restored onto a new file system', async (t) => {
     await second.boot();

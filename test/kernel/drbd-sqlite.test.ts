@@ -23,7 +23,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     });
   };
 
-  await t.test('a killed run keeps the other node out, and its rollback leaves a blank disk', async (t) => {
+  await t.test('after a killed run the other node is refused, and the rollback leaves a blank disk', async (t) => {
     const before = await configuration();
     await killAt(first, 'is not in use');
     t.match(await first.run(['findmnt', '--output=SOURCE', site.directory]), '/dev/drbd0');
@@ -53,7 +53,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     }
   });
 
-  await t.test('the loss of the passive node holds writes back, and restarts nothing', async (t) => {
+  await t.test('the loss of the passive node suspends writes, and restarts nothing', async (t) => {
     const passive = site.other(active);
     const starts = () => active.run(['systemctl', 'show', '--property=InvocationID', 'xcatd', 'named']);
     const before = await starts();
@@ -70,7 +70,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     t.equal(await starts(), before);
   });
 
-  await t.test('a move takes the data along', async (t) => {
+  await t.test('after a move, the other node has the data', async (t) => {
     await site.defineComputeNode(active, 'cn2', 12);
     await site.other(active).run(['xcatha-failover', '--activate'], limit);
     active = await site.waitActive(site.other(active).name);

@@ -72,7 +72,7 @@ test('the shared directory on NFSv4', async (t) => {
     t.ok((await delegatedFiles(server, dead)).includes('xcat/site.sqlite'), 'the lease has not ended');
   });
 
-  await t.test('when the lease has ended, the same starts complete', async (t) => {
+  await t.test('when the lease has expired, the waiting starts complete', async (t) => {
     await server.run(['sh', '-c', `echo expire > ${dead}/ctl`]);
     await site.waitActive(next.name);
     await site.waitServed();
@@ -85,7 +85,7 @@ test('the shared directory on NFSv4', async (t) => {
     t.notMatch(log, /\[Failed\]|configuration is kept/, 'no service has failed, or was regenerated');
   });
 
-  await t.test('check names the setting until it is made', async (t) => {
+  await t.test('check warns of delegations until the server turns them off', async (t) => {
     t.match(await delegationFinding(next), { state: 'warning', evidence: /grants delegations.* 3600 s/ });
     await server.run(['sysctl', '-w', 'fs.leases-enable=0']);
     // The node may still be returning earlier delegations.

@@ -36,7 +36,7 @@ let deb: string;
 let lab: Lab;
 let node: LabNode;
 
-test('the tools that packages are made with', async (t) => {
+test('the packaging tools are installed', async (t) => {
   await ensurePrograms({ 'dpkg-deb': 'dpkg', rpmbuild: 'rpm', mandoc: 'mandoc', man: 'man-db' }, (line) =>
     t.comment(line),
   );

@@ -69,7 +69,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     t.strictSame(site.lab.fencings(), []);
   });
 
-  test('its power is cut: the other node takes over', async (t) => {
+  test('after a power cut of the upgraded active node, the other node takes over', async (t) => {
     await mn1.powerCut();
     await serves(t, mn2);
     await mn1.boot();
@@ -77,7 +77,7 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     await serves(t, mn2);
   });
 
-  test('the set-up and the package are removed, and xCAT goes on with its data', async (t) => {
+  test('after the set-up and the package are removed, xCAT keeps running with its data', async (t) => {
     for (const node of [mn2, mn1]) await node.run(['xcatha-setup', 'remove'], { timeoutMs: limitMs });
     t.notMatch(await mn2.run(['cibadmin', '--query', '--scope', 'resources']), /provider="xcat"|fence_xcatha/);
     t.strictSame(site.holders(), []);

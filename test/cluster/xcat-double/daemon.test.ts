@@ -35,7 +35,7 @@ test('the unit has the same essential settings as the real one', async (t) => {
   });
 });
 
-test('stop ends everything, start returns when it listens', async (t) => {
+test('stop ends all processes, and start returns once xcatd listens', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   t.same(await processes(), []);
   t.same(await ports(), []);
@@ -72,7 +72,7 @@ for (const child of children) {
   });
 }
 
-test('the main process killed: systemd brings it back by itself', async (t) => {
+test('systemd restarts a killed main process', async (t) => {
   await node.run(['kill', '-9', await pidOf(main)]);
   await waitUntil(async () => (await show('SubState')).SubState === 'auto-restart', 120_000, 'it will be restarted');
   t.same(await processes(), []);
@@ -80,7 +80,7 @@ test('the main process killed: systemd brings it back by itself', async (t) => {
   await waitUntil(async () => (await show('SubState')).SubState === 'running', 120_000, 'it is back');
 });
 
-test('the main process killed with Restart=no: the unit fails, all is gone, start works', async (t) => {
+test('with Restart=no, a killed main process fails the unit and leaves no process, and a new start works', async (t) => {
   await node.writeFile('/run/systemd/system/xcatd.service.d/50-test.conf', '[Service]\nRestart=no\n');
   await node.run(['systemctl', 'daemon-reload']);
   await node.run(['kill', '-9', await pidOf(main)]);
@@ -97,7 +97,7 @@ test('SIGTERM stops xcatd cleanly', async (t) => {
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-test('a stopped main process: ports open, unit active, clients hang', async (t) => {
+test('if the main process is suspended, clients hang while the ports stay open and the unit active', async (t) => {
   const pid = await pidOf(main);
   await node.run(['kill', '-STOP', pid]);
   t.equal((await node.exec(['bash', '-c', ': < /dev/tcp/127.0.0.1/3001'])).code, 0);
@@ -107,14 +107,14 @@ test('a stopped main process: ports open, unit active, clients hang', async (t) 
   t.equal((await xcat(node, ['lsxcatd', '-d'])).code, 0);
 });
 
-test('everything stopped: systemctl stop takes its whole time limit', async (t) => {
+test('if all processes are suspended, systemctl stop waits for its whole timeout', async (t) => {
   await node.run(['pkill', '-STOP', '-f', '^xcatd: ']);
   await node.run(['systemctl', 'stop', 'xcatd']);
   t.same(await show('ActiveState', 'Result'), { ActiveState: 'failed', Result: 'timeout' });
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-test('a stop lets the running command end', async (t) => {
+test('a stop waits for the running command', async (t) => {
   const client = xcat(node, ['makedns', '-n']);
   await waitUntil(async () => (await pidOf('xcatd SSL: makedns for root@localhost')) !== '', 120_000, 'it runs');
   await node.run(['systemctl', 'stop', 'xcatd']);
@@ -122,7 +122,7 @@ test('a stop lets the running command end', async (t) => {
   await node.run(['systemctl', 'start', 'xcatd']);
 });
 
-test('the command of a killed client goes on, that of an interrupted one ends', async (t) => {
+test('a command keeps running if its client is killed, and ends if its client is interrupted', async (t) => {
   await xcat(node, ['mkdef', '-t', 'node', 'silent', 'groups=all', 'mgt=ipmi', 'bmc=10.88.0.61']);
   const requests = async () =>
     (await node.exec(['pgrep', '-f', '^xcatd SSL: rpower'])).stdout.split('\n').filter(Boolean);
@@ -161,7 +161,7 @@ test('xcatd runs site.xcatmaxconnections + 1 requests at once, and the rest wait
   await node.run(['systemctl', 'restart', 'xcatd']);
 });
 
-test('an upgrade of the packages starts what was stopped, and enables nothing', async (t) => {
+test('a package upgrade starts the stopped services, and enables none', async (t) => {
   const units = ['xcatd', 'apache2'];
   const states = async (verb: string) => (await node.exec(['systemctl', verb, ...units])).stdout.trim().split('\n');
   await node.run(['systemctl', 'disable', '--now', '--quiet', ...units]);

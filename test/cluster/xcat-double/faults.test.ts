@@ -33,7 +33,7 @@ test('/etc/xcat vanishes under the running daemon, and returns', async (t) => {
   await replay(t, node, [quiet('lsxcatd -d', 'dbengine=SQLite')]);
 });
 
-test('the running daemon goes on with the data that it was started on', async (t) => {
+test('a running daemon keeps using the data that it was started on', async (t) => {
   const other = { XCATCFG: 'SQLite:/shared/other' };
   await node.run(['cp', '--archive', '/etc/xcat', '/shared/other']);
   t.equal((await xcat(node, ['chtab', 'key=story', 'site.value=other'], other)).code, 0);
@@ -94,7 +94,7 @@ test('the client fails with the CA certificate of another installation', async (
   await node.run(['mv', '/root/.xcat.away', '/root/.xcat']);
 });
 
-test('started on a dangling link: fails at once, with status 2', async (t) => {
+test('if /etc/xcat is a dangling link, xcatd exits at once with status 2', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['mv', '/etc/xcat', '/etc/xcat.away']);
   await node.run(['ln', '-s', '/shared/etc/xcat', '/etc/xcat']);
@@ -107,7 +107,7 @@ test('started on a dangling link: fails at once, with status 2', async (t) => {
   );
 });
 
-test('started on an empty directory: fails with 255 and leaves two tables there', async (t) => {
+test('if /etc/xcat is empty, xcatd exits with 255 and leaves two tables there', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['mkdir', '-p', '/shared/etc/xcat']);
   t.equal((await node.exec(['systemctl', 'start', 'xcatd'])).code, 1);
@@ -118,7 +118,7 @@ test('started on an empty directory: fails with 255 and leaves two tables there'
   await node.run(['mv', '/etc/xcat.away', '/etc/xcat']);
 });
 
-test('started without /etc/xCATMN: works, but is no management node', async (t) => {
+test('without /etc/xCATMN, xcatd works but does not report a management node', async (t) => {
   await node.run(['mv', '/etc/xCATMN', '/root']);
   await node.run(['systemctl', 'start', 'xcatd']);
   await replay(t, node, [quiet('lsxcatd -t'), quiet('lsxcatd -d', 'dbengine=SQLite')]);
@@ -172,7 +172,7 @@ test('makedns and makedhcp silently skip a node that is not in /etc/hosts', asyn
   t.match(await xcat(node, ['makedhcp', '-q', 'cn9']), { stdout: /ip-address = 10\.88\.0\.19/ });
 });
 
-test('named cannot start: makedns ends there, with 1 and no reason', async (t) => {
+test('if named cannot start, makedns exits with 1 and gives no reason', async (t) => {
   await node.run(['systemctl', 'stop', 'named']);
   await node.run(['systemctl', 'mask', '--runtime', 'named']);
   t.match(await xcat(node, ['makedns', '-n']), { code: 1, stdout: /Restarting bind9\n$/, stderr: '' });

@@ -97,7 +97,7 @@ test('makedhcp fails if the selected backend is missing or unknown', async (t) =
   ]);
 });
 
-test('back to auto: ISC dhcpd on this distribution', async (t) => {
+test('site.dhcpbackend=auto selects ISC dhcpd again on this distribution', async (t) => {
   await replay(t, node, [
     quiet('systemctl stop kea-dhcp4-server'),
     quiet('chdef -t site dhcpbackend=auto', modified),

@@ -15,7 +15,7 @@ let node: LabNode;
 
 const header = quiet('tabdump -w key==master site', '#key,value,comments,disable', '"master","10.88.0.1",,');
 
-test('mysqlsetup works', async (t) => {
+test('mysqlsetup moves the tables to MariaDB', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-mariadb', t));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await node.writeFile('/root/hosts.my', '10.88.0.1\n10.88.0.2\n');
@@ -32,7 +32,7 @@ test('mysqlsetup works', async (t) => {
   t.match(await grants('%'), /^GRANT USAGE ON [^\n]*\n$/, 'remote logins have no privileges');
 });
 
-test('the database stopped, and started again: xcatd recovers by itself', async (t) => {
+test('xcatd recovers after the database is stopped and started', async (t) => {
   const daemon = await node.run(['pgrep', '-f', '^xcatd: ']);
   await node.run(['systemctl', 'stop', 'mariadb']);
   await replay(t, node, [...denied, chtabWithout(mariadbRefuses), bypassWithout(mariadbRefuses)]);
@@ -41,7 +41,7 @@ test('the database stopped, and started again: xcatd recovers by itself', async 
   t.equal(await node.run(['pgrep', '-f', '^xcatd: ']), daemon, 'the same processes');
 });
 
-test('the database hangs: so do all commands, until it goes on', async (t) => {
+test('all commands hang for as long as the database does', async (t) => {
   await node.run(['pkill', '-STOP', '-x', 'mariadbd']);
   const cut = failing('timeout 2 lsxcatd -d', 124, [], []);
   await replay(t, node, [cut, failing('timeout 2 chtab key=foo site.value=1', 124, [], [])]);
@@ -50,7 +50,7 @@ test('the database hangs: so do all commands, until it goes on', async (t) => {
   await replay(t, node, [header]);
 });
 
-test('started with the database down: waits, and comes up soon after it', async (t) => {
+test('an xcatd that starts while the database is down waits for it', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd', 'mariadb']);
   await node.run(['systemctl', 'start', '--no-block', 'xcatd']);
   const waits = /waiting the database to be initialized/;
@@ -61,7 +61,7 @@ test('started with the database down: waits, and comes up soon after it', async 
   await replay(t, node, [header]);
 });
 
-test('a wrong password: the start blocks', async (t) => {
+test('with a wrong database password, the start of xcatd blocks', async (t) => {
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['sed', '-i', `s/${recordedPassword}/wrong/`, '/etc/xcat/cfgloc']);
   await replay(t, node, [failing('timeout 3 systemctl start xcatd', 124, [], [])]);

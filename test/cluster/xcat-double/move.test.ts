@@ -8,7 +8,7 @@ import { replay } from './support';
 setFileTimeout(1_800_000);
 let lab: Lab;
 
-test('two fresh nodes', async (t) => {
+test('two nodes boot with the stand-in installed', async (t) => {
   const { xcatTree } = builtTrees({});
   if (!xcatTree) throw new Error('the xCAT double is not built: make xcat-double');
   lab = await Lab.up({
@@ -22,7 +22,7 @@ test('two fresh nodes', async (t) => {
   for (const node of lab.nodes) await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
 });
 
-test('PostgreSQL under the virtual address', async (t) => {
+test('xCAT is moved to PostgreSQL at the virtual address', async (t) => {
   const node = lab.node('mn1');
   await move(node, 'postgresql');
   await replay(t, node, [
@@ -41,7 +41,7 @@ test('PostgreSQL under the virtual address', async (t) => {
   await checkWithoutAddress(t, node);
 });
 
-test('MariaDB under the virtual address', async (t) => {
+test('xCAT is moved to MariaDB at the virtual address', async (t) => {
   const node = lab.node('mn2');
   await move(node, 'mariadb');
   await replay(t, node, [quiet('lsxcatd -d', ...lsxcatd('mysql', 'xcatadmin'))]);

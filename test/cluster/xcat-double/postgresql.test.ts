@@ -62,7 +62,7 @@ test('xcatd works once xcatadm owns the database and the dump is restored', asyn
   );
 });
 
-test('the database stopped, and started again: xcatd recovers by itself', async (t) => {
+test('xcatd recovers after the database is stopped and started', async (t) => {
   const daemon = await node.run(['pgrep', '-f', '^xcatd: ']);
   await node.run(['systemctl', 'stop', 'postgresql@15-main']);
   await replay(t, node, [...denied, chtabWithout(postgresqlRefuses), bypassWithout(postgresqlRefuses)]);
@@ -71,7 +71,7 @@ test('the database stopped, and started again: xcatd recovers by itself', async 
   t.equal(await node.run(['pgrep', '-f', '^xcatd: ']), daemon, 'the same processes');
 });
 
-test('the database killed: denied, until the umbrella unit has brought it back', async (t) => {
+test('after the database is killed, requests are denied until postgresql.service has restarted it', async (t) => {
   await node.run(['bash', '-c', 'kill -9 $(head -1 /var/lib/postgresql/15/main/postmaster.pid)']);
   await waitUntil(async () => (await state('postgresql@15-main')) === 'failed', 120_000, 'the instance has failed');
   t.equal(await state('postgresql'), 'active');
@@ -80,7 +80,7 @@ test('the database killed: denied, until the umbrella unit has brought it back',
   await replay(t, node, [header]);
 });
 
-test('the database hangs: so do all commands, until it goes on', async (t) => {
+test('all commands hang for as long as the database does', async (t) => {
   await node.run(['pkill', '-STOP', '-u', 'postgres']);
   const cut = failing('timeout 2 lsxcatd -d', 124, [], []);
   await replay(t, node, [cut, failing('timeout 2 tabdump site', 124, [], [])]);
@@ -89,14 +89,14 @@ test('the database hangs: so do all commands, until it goes on', async (t) => {
   await replay(t, node, [header]);
 });
 
-test('"DB Access" killed: requests connect by themselves', async (t) => {
+test('if the "DB Access" worker is killed, each request connects to the database itself', async (t) => {
   await node.run(['pkill', '-KILL', '-f', '^xcatd: DB Access$']);
   await replay(t, node, [header]);
   await node.run(['systemctl', 'stop', 'postgresql@15-main']);
   await replay(t, node, denied.slice(0, 2));
 });
 
-test('started with the database down: waits, and comes up soon after it', async (t) => {
+test('an xcatd that starts while the database is down waits for it', async (t) => {
   await node.run(['rm', '/etc/xcat-double.conf']);
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['systemctl', 'start', '--no-block', 'xcatd']);
@@ -110,7 +110,7 @@ test('started with the database down: waits, and comes up soon after it', async 
   await replay(t, node, [header]);
 });
 
-test('a wrong password: the start blocks', async (t) => {
+test('with a wrong database password, the start of xcatd blocks', async (t) => {
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await node.run(['systemctl', 'stop', 'xcatd']);
   await node.run(['cp', '-p', '/etc/xcat/cfgloc', '/etc/xcat/cfgloc.right']);

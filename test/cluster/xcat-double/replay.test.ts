@@ -42,7 +42,7 @@ test('unreachable servers and clients without certificates give the recorded out
 
 test('XCATBYPASS runs in the client', (t) => replay(t, node, bypassing));
 
-test('a dump brings everything back', async (t) => {
+test('restoring a dump brings back all tables', async (t) => {
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   await replay(t, node, [
     {

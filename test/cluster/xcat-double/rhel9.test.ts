@@ -77,7 +77,7 @@ test('makeconservercf: the unit conserver serves the consoles of /etc/conserver.
   await waitUntil(held, 120_000, 'conserver holds its port');
 });
 
-test('goconserver running: makeconservercf is refused; stopped: conserver takes over', async (t) => {
+test('makeconservercf is refused while goconserver runs, and starts conserver once it is stopped', async (t) => {
   // No goconserver is packaged: what makeconservercf looks for is its program and its unit.
   await node.writeFile('/usr/bin/goconserver', '#!/bin/sh\nexec sleep infinity\n', 0o755);
   const unit = '[Service]\nExecStart=/usr/bin/goconserver\n[Install]\nWantedBy=multi-user.target\n';

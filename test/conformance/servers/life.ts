@@ -10,7 +10,7 @@ export const life: ServerCases = {
   'a killed server fails the monitor and recovers at the next start': killedServer,
   'a dead server neither fails xcat-services nor delays its stop': servicesAbove,
   'a suspended server fails the monitor, and can be restarted and stopped': suspendedServer,
-  'after a power cut nothing is active, and it recovers': powerCut,
+  'after a power cut nothing is active, and the server recovers at the next start': powerCut,
 };
 
 async function startAndStop(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {

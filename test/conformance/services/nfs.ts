@@ -7,7 +7,7 @@ import { nfsLog, nfsServer } from './standins';
 /** NFS, by a stand-in for exportfs and the unit. test/kernel has the real server and its clients. */
 export const nfsExports: Cases = {
   'NFS exports of the shared data': ofTheRole,
-  'an NFS server that serves others too': guest,
+  'an NFS server that also has exports of the host': guest,
 };
 
 const started = 'start as xcat-management-node';

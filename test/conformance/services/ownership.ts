@@ -7,7 +7,7 @@ import { act, agent, type Cases, never, running, startBelow, stopBelow, xcat } f
 export const ownership: Cases = {
   'daemons that were started on local data are restarted': startedBefore,
   'the deep monitor fails if xcatd has other tables open than those in /etc/xcat': otherTables,
-  'a restart by hand is no failure': restartedByHand,
+  'a manual restart does not fail the monitor': restartedByHand,
   'a changed site.master only degrades the resource': otherMaster,
 };
 

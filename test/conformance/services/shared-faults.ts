@@ -7,11 +7,11 @@ import { act, agent, type Cases, running, xcat } from './stage';
 export const sharedFaults: Cases = {
   'a typing error in dhcpd.conf stops only DHCP, and a takeover serves the entries made before it': dhcpTypo,
   'a missing interface in site.dhcpinterfaces stops only DHCP': missingInterface,
-  'errors in an include, a zone and conserver.cf are named before a start meets them': unloadedErrors,
+  'errors in an include, a zone and conserver.cf are reported before the next start': unloadedErrors,
   'a switch to Kea is followed, and a typing error in its file stops only DHCP': keaTypo,
   'a stopped name server is started again, and fails the monitor if this host cannot run it': stoppedServer,
   'a policy that denies root fails neither a monitor nor a start': deniedRoot,
-  'a monitor that meets a restart, a new domain or a new port does not fail': ordinaryChanges,
+  'a monitor does not fail during a restart, or after a change of domain or port': ordinaryChanges,
 };
 
 const few = { services: 'xcatd,named,dhcpd' };

@@ -107,7 +107,7 @@ test('a typing error keeps only its own service down, and is left alone by a res
   t.match(await run('monitor'), { code: 1 }, 'a later crash is a failure');
 });
 
-test('a known fault is checked and logged once, and hides no failure of another service', async (t) => {
+test('a known configuration error is checked and logged once, and hides no failure of another service', async (t) => {
   const { mn1, world, run, edit } = await node(t);
   await edit(bad);
   mn1.systemd.end('conserver');
@@ -173,7 +173,7 @@ test('after an upgrade, a rejected file without an accepted copy is not regenera
   t.match(mn1.files()[acceptedFile], '# by hand');
 });
 
-test('a start that fails for no known reason fails over once, and again after the service has worked', async (t) => {
+test('a start that fails for an unknown reason fails over once, and again only after the service has worked', async (t) => {
   const { mn1, world, run, restart } = await node(t);
   world.isHostBroken = true;
   for (const turn of ['first', 'second']) t.match(await restart(), { code: 1 }, `${turn} failure on one node`);

@@ -113,7 +113,7 @@ test('start runs xcatd, then makehosts, then the dependent services, and generat
   t.strictSame(outsideRecords(mn1.files()), outsideRecords(files), "this node's own files are as they were");
 });
 
-test('the state keeps the keys of earlier releases, which may have started the resource or may stop it', async (t) => {
+test('the run state keeps its keys, so that another release can stop the resource', async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   const file = '/run/resource-agents/xcatha/services.json';
@@ -139,7 +139,7 @@ test('start fails after all retries if xcatd does not start, and stop ends the o
   t.strictSame([await mn1.run(agent, 'stop'), mn1.systemd.running()], [success, []]);
 });
 
-test('the deep monitor gives a running web server the settings of this release', async (t) => {
+test("the deep monitor applies this release's settings to a running web server", async (t) => {
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   const file = '/run/systemd/system/apache2.service.d/50-xcatha.conf';

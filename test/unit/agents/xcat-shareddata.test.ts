@@ -93,12 +93,12 @@ test('an unfinished data set can be started only by the set-up that is creating 
   };
   const refusal = (node: string) => ({ code: 1, reason: new RegExp(`^\\[no-manifest\\] .* on ${node}, .*rollback`) });
 
-  await t.test('on another node', async (t) => {
+  await t.test('the unfinished data set belongs to another node', async (t) => {
     const mn1 = unfinishedOn(t, 'mn2');
     t.match(await mn1.run(agent, 'start', parameters), refusal('mn2'));
     t.equal(await onTrial(agent, 'start', parameters), 1);
   });
-  await t.test('on this node', async (t) => {
+  await t.test('the unfinished data set belongs to this node', async (t) => {
     const mn1 = unfinishedOn(t, 'mn1');
     t.match(await mn1.run(agent, 'start', parameters), refusal('mn1'));
     t.strictSame(mn1.changes(), []);

@@ -70,7 +70,7 @@ test('late service breaks no invariant', async (t) => {
   );
 });
 
-test('the time to service counts from where service is possible, and to the end of the last outage', async (t) => {
+test('the time to service runs from the moment that service is possible to the end of the last outage', async (t) => {
   t.equal(secondsToService({ sights: samples('+--++--++'), possibleAt: 1000 }), 2.5);
   t.equal(secondsToService({ sights: samples('+--+++'), possibleAt: 2000 }), 0, 'service returned before that moment');
   t.equal(secondsToService({ sights: samples('+++++--+'), possibleAt: 0 }), 1.5, 'the outage began later');

@@ -46,14 +46,14 @@ async function cleared(xml: string, later: number, earlier?: { count: number; at
 
 const clearedLocally = ['xcat-vip on mn1 by mn1', 'xcat-vip on mn2 by mn2'];
 
-test('while nothing is served, each node clears its transient failures after a pause', async (t) => {
+test('while the management node is down, each node clears its transient failures after a pause', async (t) => {
   t.same(await cleared(noLink, 10), []);
   t.same(await cleared(noLink, 20), clearedLocally);
   t.same(await cleared(noLink, 20, { count: 50, at: failedAt - 10 }), clearedLocally, 'however often it was retried');
   t.same(await cleared(noLink, -60), clearedLocally, 'a wrong clock delays nothing');
 });
 
-test('nothing is cleared where the cluster or an administrator wants no start', async (t) => {
+test('no failure is cleared if the cluster or an administrator prevents a start', async (t) => {
   const vip = '<resource id="xcat-vip"';
   const edits = [
     ['no quorum', 'with_quorum="true"', 'with_quorum="false"'],
@@ -74,7 +74,7 @@ test('a permanent failure is not cleared', async (t) => {
   t.same(await cleared(killed, 20), clearedLocally, 'a killed action has no exit reason');
 });
 
-test('the fail count decides, also without a failed action on record', async (t) => {
+test('a fail count is cleared even without a recorded failed action', async (t) => {
   const forgotten = edited(noLink, /<failure [^>]*>/g, '');
   t.same(await cleared(forgotten, 20), clearedLocally);
   t.same(await cleared(edited(forgotten, /fail-count="\d+"/g, 'fail-count="1"'), 20), [], 'below the threshold');
@@ -89,7 +89,7 @@ test('a ban of another member is cleared too when the group needs that node', as
   t.same(await cleared(hung, 20), ['xcat-vip on mn1 by mn1', 'xcat-shareddata on mn2 by mn2']);
 });
 
-test('while DNS and DHCP run, retries are in place with growing pauses, and the second is on both nodes', async (t) => {
+test('while DNS and DHCP run, retries are in place with growing pauses, and the second one clears both nodes', async (t) => {
   const after = (count: number, later: number) => cleared(servicesFail, later, { count, at: failedAt - 20 });
   const inPlace = ['xcat-services on mn2 by mn2'];
   t.same(await cleared(servicesFail, 20), inPlace);

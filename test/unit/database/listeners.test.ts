@@ -52,7 +52,7 @@ for (const [before, after] of Object.entries({
   });
 }
 
-test('PostgreSQL gets back the network that an earlier release closed', async (t) => {
+test('PostgreSQL listens again in a network that an earlier release removed from listen_addresses', async (t) => {
   const listeners = postgresql(t, 'localhost,10.0.0.1,10.1.0.1', 'localhost,10.0.0.100');
   t.strictSame(await postgresqlProvision.missingListeners(virtual, limit()), ['10.1.0.100']);
   await postgresqlProvision.listen(virtual, limit());

@@ -44,7 +44,7 @@ test('links that stay inside, hold no data or are not used by the server are acc
   t.strictSame(linked({ [`${data}/a`]: 'b', [`${data}/b`]: 'a' }), [], 'a loop');
 });
 
-test('a place on the shared directory is accepted once the data is there', async (t) => {
+test('a path on the shared directory is accepted once the data is there', async (t) => {
   const links = { [`${data}/pg_wal`]: '/shared/wal' };
   t.strictSame(linked(links, '/shared'), []);
   t.match(linked(links), [/^\/shared\/wal /]);

@@ -33,7 +33,7 @@ test('a large table is split into several INSERT statements', async (t) => {
   t.equal(text.split("('cn").length - 1, 450);
 });
 
-test('tables that arrive with fewer rows, or not at all, are named', async (t) => {
+test('tables that are missing or have fewer rows after the migration are reported', async (t) => {
   t.equal(
     rowCountQuery(['site', 'mac']),
     "SELECT CONCAT('site', '|', COUNT(*)) FROM site UNION ALL SELECT CONCAT('mac', '|', COUNT(*)) FROM mac",

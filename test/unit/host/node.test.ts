@@ -138,7 +138,7 @@ test('the process that listens on a port is identified', async (t) => {
   t.equal(whoListens('tcp', port), undefined);
 });
 
-test('a known listener counts only while the same socket is open', async (t) => {
+test('a remembered listener is valid only while its socket is open', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as { port: number };

@@ -121,7 +121,7 @@ test('an invalid parameter makes start and monitor return 6 without calling the 
   t.equal(called, 0);
 });
 
-test('stop never refuses for a bad parameter', async (t) => {
+test('an invalid parameter never fails a stop', async (t) => {
   let got: unknown;
   const agent = fake({
     stop: async (values) => {
@@ -163,7 +163,7 @@ test('an invalid combination of parameters returns 6', async (t) => {
   t.strictSame([validated.code, validated.stdout], [6, 'ERROR: too heavy for red\n']);
 });
 
-test('validate-all is silent when all is well and says one ERROR line otherwise; it needs no root', async (t) => {
+test('validate-all needs no root, is silent on success, and prints one ERROR line on failure', async (t) => {
   t.strictSame(await act(fake(), 'validate-all', {}, 1000), { code: 0, ...silent });
   const bad = await act(fake(), 'validate-all', { OCF_RESKEY_color: '', OCF_RESKEY_weight: 'x' }, 1000);
   const text = 'parameter color is required and not set; parameter weight="x": must be a whole number, 0 or more';

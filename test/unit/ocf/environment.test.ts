@@ -39,7 +39,7 @@ test("an action's time budget is shorter than Pacemaker's timeout", async (t) =>
   t.equal(actionBudget('stop', undefined, advertised), 19_000, 'by hand, and not advertised');
 });
 
-test('a deadline divides the time that is left', async (t) => {
+test('a deadline gives the remaining time, caps a timeout, and can reserve time for later', async (t) => {
   fakeClock(t);
   const deadline = Deadline.in(1000);
   t.equal(deadline.remaining(), 1000);

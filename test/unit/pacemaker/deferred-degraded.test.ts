@@ -35,7 +35,7 @@ test('a degraded result is deferred only while the monitor is pending, and its r
   t.equal(await deferDegraded(monitor, 'reason', deadline), false);
 });
 
-test('a reason that cannot be published is not deferred', async (t) => {
+test('a degraded result is not deferred if its reason cannot be published', async (t) => {
   const { cluster, deferDegraded } = simulated(t);
   cluster.answers = false;
   t.equal(await deferDegraded(monitor, 'reason', deadline), false);
@@ -47,7 +47,7 @@ test('no program is started for a healthy monitor', async (t) => {
   t.same(cluster.ran, []);
 });
 
-test('a monitor withdraws its own reason, a stop all of them, and what fails is tried again', async (t) => {
+test('a monitor withdraws its own reason, a stop withdraws all, and a failed withdrawal is retried', async (t) => {
   const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
   const deep = { ...monitor, interval: 60_000 };
   for (const each of [monitor, deep]) await deferDegraded(each, 'reason', deadline);

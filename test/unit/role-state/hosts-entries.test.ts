@@ -25,7 +25,7 @@ test('a line that makehosts replaced is restored in its original position', asyn
   t.equal(without(after, ['cn1', 'cn2'], own), own, 'matched by name or by address');
 });
 
-test("a node's line that was there before, unchanged, stays", async (t) => {
+test("a node's line that was in the original file is kept if it is unchanged", async (t) => {
   const own = `${before}10.0.0.11 cn1 cn1.cluster \n`;
   t.equal(without(before + made, ['cn1', 'cn2'], own), own);
 });

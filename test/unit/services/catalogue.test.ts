@@ -15,7 +15,7 @@ function context(overrides: { retries?: number; retryDelayMs?: number; ms?: numb
   return { log, retries, retryDelayMs, deadline: Deadline.in(ms) };
 }
 
-test('a service that starts at the third attempt passes', async (t) => {
+test('a start succeeds if the service comes up at the third attempt', async (t) => {
   const retryContext = context();
   let tries = 0;
   const work = async () => {

@@ -9,7 +9,7 @@ function taken(addresses: string[], ...listeners: string[]): string[] {
   );
 }
 
-test("the rules cover the ports of the host's sshd, on each virtual address", async (t) => {
+test("the nftables rules cover the ports of the host's sshd, on each virtual address", async (t) => {
   t.strictSame(taken(['10.0.0.100', 'fd00::100'], '[::]:22', '0.0.0.0:22', '0.0.0.0:2222'), [
     '10.0.0.100 22 127.0.0.1:10922',
     '10.0.0.100 2222 127.0.0.1:10922',

@@ -67,7 +67,7 @@ test('options are taken from a registered group, and explicit options override t
   t.same(completeOptionsFrom(usual, { cib: await cibWith(group()), held }).taken, [], 'defaults are not listed');
 });
 
-test('a host whose interface has another name uses its own', async (t) => {
+test('a host whose interface has another name does not inherit the interface option', async (t) => {
   for (const vip of [{ nic: 'eth0' }, {}] as Record<string, string>[]) {
     const evidence = {
       cib: await cibWith(group(vip)),

@@ -98,7 +98,7 @@ test('all problems are reported at once, with control characters masked', async 
   t.same(problemsOf({ ...good, nic: 'e\x1b[31m' }), ['--nic "e?[31m" must be the name of a network interface']);
 });
 
-test('the key for resuming a run covers only the options that affect the node', async (t) => {
+test('only options that affect the node decide whether a run can be resumed', async (t) => {
   const keyOf = (texts: OptionTexts) => optionsKey(readOptions({ ...good, ...texts }));
   t.equal(keyOf({}), '-p /shared -i eth0 -v 10.0.0.100 -t sqlite');
   t.equal(keyOf({}), keyOf({ fencing: false, after: 'fs' }));

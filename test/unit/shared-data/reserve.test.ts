@@ -45,7 +45,7 @@ test('a database server cannot take over without blocks or without inodes; the r
   t.notOk(isExhausted(diskSpace(gib, 0), 'sqlite'));
 });
 
-test("root's blocks are shared only on ext4, and only when the server would lack room", async (t) => {
+test("the database may use root's reserved blocks only on ext4, and only if it would lack space", async (t) => {
   const onlyForRoot = { type: 'ext2/ext3', freeUserBytes: 0 };
   t.ok(needsRootBlocks(diskSpace(gib, 30 * mib, onlyForRoot), 'postgresql'));
   t.notOk(needsRootBlocks(diskSpace(gib, 500 * mib, { ...onlyForRoot, freeUserBytes: 450 * mib }), 'postgresql'));

@@ -35,7 +35,7 @@ test('the lease is still held after slow heartbeats, once the storage answers ag
   await t.resolves(lease.require());
 });
 
-test('the lease is lost for good if another node has taken the directory meanwhile', async (t) => {
+test('the lease is lost permanently if another node has taken the directory meanwhile', async (t) => {
   const lease = await afterSlowHeartbeat(t, (count) => (count === 2 ? 'owner-lost' : undefined));
   await t.rejects(lease.require(), { id: 'owner-lost' });
   await lease.tick();

@@ -164,7 +164,7 @@ test('a continued restore does not load its tables over used data', async (t) =>
   t.match(await step?.check(context), { state: 'todo' });
 });
 
-test("the claim of the set-up's agent permits a rollback, and that of Pacemaker's does not", async (t) => {
+test('a rollback is allowed after the set-up has claimed the data, but not after Pacemaker has', async (t) => {
   const node = interrupted(t, { owner: undefined, manifest: finished });
   const parameters = { directory: '/shared', links: '/etc/xcat' };
   await node.run(agent, 'start', parameters);

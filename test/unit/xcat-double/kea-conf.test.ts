@@ -16,7 +16,7 @@ const subnets = servedSubnets(networks, site, ['eth0'], node);
 const empty = keaConfiguration({ domain: 'xl.test', leaseTime: '43200', timezone: 'Universal', subnets });
 const cn1 = { hostname: 'cn1', 'hw-address': '52:54:00:00:00:11', 'ip-address': '10.88.0.11' };
 
-test("a network is served on the given interfaces, by the node's first address wherever the tables name no other", async (t) => {
+test("a network is served on the given interfaces, and its servers default to the node's first address", async (t) => {
   t.match(subnets, [{ network: { net: '10.88.0.0' }, nextServer: '10.88.0.1', nameServers: '10.88.0.100' }]);
   t.equal(subnets.length, 1, 'the node has no address in the other network');
   t.same(servedSubnets(networks, site, ['eth1'], node), []);
@@ -25,7 +25,7 @@ test("a network is served on the given interfaces, by the node's first address w
   t.equal(servedSubnets(routed, site, ['eth0'], { ...node, forwards: false })[0]?.gateway, '');
 });
 
-test('interfaces are named for all hosts or for some, or else guessed', async (t) => {
+test('interfaces come from site.dhcpinterfaces, for all hosts or per host, and are otherwise guessed', async (t) => {
   const isHere = async (host: string) => host === 'mn1';
   t.same(await namedInterfaces('mn2|br1;sn1,mn1|br0:noboot;eth3', isHere), ['br0', 'eth3']);
   const names = ['br0', 'bond0', 'ens3', 'prov'];

@@ -10,7 +10,7 @@ import {
   requireOnSharedData,
 } from '../../../lib/xcat/attached';
 
-test("if several sets are attached, xCAT's is the one with /etc/xcat", async (t) => {
+test("of several attached data sets, the one with /etc/xcat is xCAT's", async (t) => {
   process.env.HA_RSCTMP = t.testdir();
   t.equal(attachedSet(), undefined);
   t.doesNotThrow(() => requireOnSharedData('/var/lib/mysql'), 'nothing is attached');

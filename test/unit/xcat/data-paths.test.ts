@@ -107,7 +107,7 @@ test('included and synchronised files outside the shared paths are found', async
   t.strictSame(found(`${top}/install`, `${top}/site`), { named: [], synced: [] });
 });
 
-test("the first node's plan names what stays on the host, unless the run shares it", async (t) => {
+test("the first node's plan lists the files that stay on the host, except those that the run shares", async (t) => {
   const place = (namedBy: string, path: string) => ({ namedBy, path, isRemote: false, found: 'other' as const });
   const list = place('linuximage.pkglist of a', '/srv/list');
   const synced = ['/srv/synclist', ...[1, 2, 3, 4].map((number) => `/srv/files/${number}`)];

@@ -62,7 +62,7 @@ test('a trailing slash on the directory is not a change', async (t) => {
   t.same(result.changes, []);
 });
 
-test('meta attributes of the administrator stay', async (t) => {
+test("an administrator's meta attributes are kept", async (t) => {
   const edit = (text: string) => {
     const group = changed(
       'name="resource-stickiness" value="100"/>',
@@ -121,7 +121,7 @@ test('missing meta attributes and operations are added', async (t) => {
   ]);
 });
 
-test('given parameters are set, others stay', async (t) => {
+test('parameters that are given are set, and the others are kept', async (t) => {
   const edit = changed(
     'name="ip" value="10.0.0.100"/>',
     'name="ip" value="10.0.0.100"/><nvpair id="x" name="announce_count" value="9"/>',
@@ -289,7 +289,7 @@ test("an administrator's change to a registered service list is kept", async (t)
   t.match(render(result.model, 'cib', templates), /value="xcatd,consoles,ntp"/);
 });
 
-test('a network resource whose constraints are gone gets them again', async (t) => {
+test('deleted constraints of xcat-network are added again', async (t) => {
   const whole = render(buildModel(usual, { storage }), 'cib', templates);
   const bare = await cib(sectionOf(whole, 'resources'));
   t.same(reconcile(model(), bare).changes, [

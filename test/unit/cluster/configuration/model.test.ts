@@ -9,7 +9,7 @@ function resourcesOf({ resources, network }: ClusterModel) {
   return [...resources, network.resource];
 }
 
-test('operations are those that the agents advertise', async (t) => {
+test('the registered operations are those that the agents advertise', async (t) => {
   const model = buildModel(usual);
   t.same(
     model.resources.map((member) => member.id),

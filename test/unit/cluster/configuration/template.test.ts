@@ -9,7 +9,7 @@ import { usual } from '../sources';
 const fill = (text: string, scope: Parameters<typeof fillTemplate>[1]) =>
   fillTemplate(text, scope, (value) => `<${value}>`, 'a.crm');
 
-test('values are quoted, inner names hide outer ones', async (t) => {
+test('template values are quoted, and inner variables shadow outer ones', async (t) => {
   t.equal(
     fill('{{a}} {{#each list}}[{{a}}{{b}}]{{/each}}', { a: '1', b: '2', list: [{ a: '3' }, {}] }),
     '<1> [<3><2>][<1><2>]',

@@ -46,7 +46,7 @@ function registered(edit = (text: string) => text, constraint = '') {
   return cluster(edit(sectionOf(xml, 'resources')), sectionOf(xml, 'constraints') + constraint);
 }
 
-test('bad options are refused, each by its name', async (t) => {
+test('each invalid option is refused with its name', async (t) => {
   const drbd = '/dev/sdb';
   t.match(readOptions({ ...site, drbd, fstype: 'xfs', mountOptions: 'noatime', drbdAddresses: ['a=fd00::1'] }), {
     drbd,
@@ -101,7 +101,7 @@ test('the replication addresses and the size of the disk must fit', async (t) =>
   t.match(sizeProblem('/dev/sdb', disk(1024))?.evidence, 'has only 1.0 KiB');
 });
 
-test('the record is read from the CIB as it was written', async (t) => {
+test('the DRBD record survives a round trip through the CIB', async (t) => {
   const pairs = Object.entries(drbdRecordValues(record)).map(
     ([name, value]) => `<nvpair name="xcatha-drbd-${name}" value="${value}"/>`,
   );

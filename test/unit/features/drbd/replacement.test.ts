@@ -27,7 +27,7 @@ test("a new host takes a former node's place in DRBD, with an address that it ha
   t.match(printed(noPlaceProblem)(full, 'mn3'), /between mn1 and mn2, .* first remove it from the cluster/);
 });
 
-test("the resource file gets another peer, and keeps the site's changes", async (t) => {
+test("replacing the peer in the resource file keeps the site's changes", async (t) => {
   const peer = { node: 'mn3', ip: 'fd00::3' };
   const edited = (text: string) => text.replace('protocol C;', 'protocol C; shared-secret "on x {";');
   for (const major of [8, 9]) {

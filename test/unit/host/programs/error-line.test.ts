@@ -130,7 +130,7 @@ test('secrets are masked, and the words around them stay', async (t) => {
 
 const failed = "1 4 x.service: Failed with result 'exit-code'.";
 
-test('only the last start of a unit counts', async (t) => {
+test("only journal entries since the unit's last start are quoted", async (t) => {
   for (const verb of ['Starting', 'Started']) {
     const lines = [`1 6 ${verb} x`, '7 3 old error', failed, `1 6 ${verb} x`, '8 3 new error', failed];
     t.equal(journalError(journal(lines.join('\n'))), 'new error', verb);

@@ -26,7 +26,7 @@ test('arguments are passed verbatim, without a shell', async (t) => {
   t.equal(stdout, `${words.join('|')}|`);
 });
 
-test('nothing of our environment is passed on; HOME, PATH with xCAT and LC_ALL are set', async (t) => {
+test('a command inherits no environment variables, and gets HOME, LC_ALL and a PATH with xCAT', async (t) => {
   process.env.SECRET = 'x';
   t.teardown(() => delete process.env.SECRET);
   const { stdout } = await run('env', [], { env: { EXTRA: 'y' } });
@@ -60,7 +60,7 @@ test('a command that times out is killed, and its output so far is kept', async 
   t.equal(failureText(result), "sh -c 'echo begun; exec sleep infinity' timed out: begun");
 });
 
-test('the deadline can only shorten the limit', async (t) => {
+test("a deadline can shorten a command's timeout, but not extend it", async (t) => {
   // The command would succeed within the longer of the two.
   t.equal((await run('sleep', ['60'], { timeoutMs: 600_000, deadline: Deadline.in(300) })).timedOut, true);
   t.equal((await run('sleep', ['60'], { timeoutMs: 200, deadline: Deadline.in(600_000) })).timedOut, true);

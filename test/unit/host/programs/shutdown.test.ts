@@ -32,7 +32,7 @@ for (const jobs of [
   [pacemakerStops, 'corosync.service stop waiting', 'time-sync.target start waiting', 'named.service start running'],
   ['named.service start waiting'],
 ]) {
-  test(`a start keeps its own result with the jobs: ${jobs.join(', ')}`, async (t) => {
+  test(`a start is not aborted by the systemd jobs: ${jobs.join(', ')}`, async (t) => {
     withJobs(t, ...jobs);
     t.match(await failureFrom(() => unlessShuttingDown(failing())), { id: 'unit-start' });
   });

@@ -67,7 +67,7 @@ async function hold(t: Test, path: string, what: 'lease' | 'lock'): Promise<() =
 
 const untilWaiting = () => waitUntil(() => leaseWaits().length > 0, long());
 
-test('the lease, the version and the returned delegations are those of the mount', async (t) => {
+test('the lease time, NFS version and count of returned delegations are read for each mount', async (t) => {
   fixture(t);
   const read = readMounts().map((mount) => [leaseSeconds(mount), nfsVersion(mount), returnedDelegations(mount)]);
   t.strictSame(read, [

@@ -60,7 +60,7 @@ test('hung storage gives storage-hung within the limit, and the child is killed'
   t.strictSame(await read, 'text', 'storage that answers again is used again');
 });
 
-test('the deadline shortens the limit', async (t) => {
+test('a deadline shortens the timeout of a storage request', async (t) => {
   const shared = fixture(t);
   execFileSync('mkfifo', [join(shared, 'fifo')]);
   fakeClock(t);

@@ -9,7 +9,7 @@ async function synclists(reports: CheckFacts['comparison']): Promise<string> {
   return `${found?.state}: ${found?.evidence}`;
 }
 
-test('a verdict gives the age of the report, and an old report proves no agreement', async (t) => {
+test('a verdict gives the age of the report, and an old report does not count as agreement', async (t) => {
   const at = Date.parse('2026-11-24') / 1000;
   t.equal(await synclists(comparison()), 'ok: 1 compared with mn1 (its report is 60 s old)');
   t.equal(await synclists(comparison({ at })), 'unknown: 1 compared with mn1 (its report is 24 h old)');

@@ -9,7 +9,7 @@ const digests = (shadow: string) => ({
   credentials: {},
 });
 
-test('two nodes get the same keyed digests for the same files, and nobody else does', async (t) => {
+test('two nodes get the same digests for the same files, and another key gives other digests', async (t) => {
   const [mn1, mn2, reader] = [newKeyPair(), newKeyPair(), newKeyPair()];
   const published = keyedDigests(digests('one'), mn1, mn2.public);
   t.strictSame(keyedDigests(digests('one'), mn2, mn1.public), published);

@@ -62,7 +62,7 @@ host mn1 { hardware ethernet 52:54:00:00:00:01; fixed-address 10.0.0.1; }
   t.equal(withServers(ddns('10.0.0.1'), servers), ddns('10.0.0.100'), 'where Kea sends the names of leases');
 });
 
-test('a host on one line keeps its address and gets the new server, also where that is given by name', async (t) => {
+test('a one-line host declaration keeps its address and gets the new server, also if that is a name', async (t) => {
   const servers = new Map([
     ['10.0.0.1', '10.0.0.100'],
     ['mn1', '10.0.0.100'],
@@ -93,7 +93,7 @@ test('after a move named listens on the own address of the new host, and sends f
   t.equal(moved('10.0.0.1; 10.0.0.2;'), conf('10.0.0.1; 10.0.0.2;', '10.0.0.100'), 'a list with both hosts stays');
 });
 
-test('comments keep the address of the host, and hide no statement', async (t) => {
+test('addresses in comments are not replaced, and statements beside comments are', async (t) => {
   const servers = new Map([['10.0.0.1', '10.0.0.100']]);
   const isc = (ip: string) =>
     `# the range of 10.0.0.1, 19" rack\nnext-server ${ip}; # was 10.0.0.1\noption wpad "http://${ip}/#10.0.0.1";\n`;

@@ -87,7 +87,7 @@ test('an interface that an earlier release left out returns to its subnet and to
   t.equal(back('{ "subnet": "10.0.1.0/24", "interface": "" }'), '{ "subnet": "10.0.1.0/24", "interface": "eth1" }');
 });
 
-test('an interface is left out if its name is that of another one on the next node', async (t) => {
+test('an interface is omitted if the next node uses its name for another network', async (t) => {
   const [text, mn2] = ['INTERFACES="eth0 eth1"', node({ eth1: 0 })];
   t.equal(moved(text, mn1, mn2), 'INTERFACES="eth1"');
   t.equal(moved(text, mn1, mn2, mn1), text);

@@ -84,7 +84,7 @@ test('a list has a virtual address only once', async (t) => {
   t.equal(listening(' 10.0.0.100; # a\n10.0.0.100;'), 'listen-on { 10.0.0.100; # a\n };');
 });
 
-test("a new server statement repeats the site's most specific one that it hides", async (t) => {
+test("a new server statement copies the settings of the site's statement that it overrides", async (t) => {
   const own = 'SERVER 10/8 { keys k; # ours\n};\nserver 10.1.0.0/16 { keys { "l"; }; notify-source 10.1.0.7; };\n';
   const text = corrected(own);
   t.match(text, `server 10.0.0.0/24 { ${sources('10.0.0.100')} keys k; };`);

@@ -10,7 +10,7 @@ const zones = [
 const found = (lines: readonly string[]) =>
   pointingToHosts(recordsIn(lines.map((line) => line.replace(' ', '\t60 IN ')).join('\n')), zones, hosts);
 
-test('what makedns writes is not listed', async (t) => {
+test('records that makedns writes are not listed', async (t) => {
   const generated = [
     'cluster. SOA mn1.cluster. root.mn1.cluster. 1 2 3 4 5',
     'cluster. NS mn1.cluster.',

@@ -65,7 +65,7 @@ test('exports edited on the active node follow a failover, and those edited on a
   t.strictSame(exported(), ['/install new', '/install/added *']);
 });
 
-test('a path that is no longer shared gets its own line back', async (t) => {
+test("the host's own export line is restored for a path that is no longer shared", async (t) => {
   const roleState = node(t, { '/etc/exports': '/install a\n/srv/b\u00fccher b\n' });
   await saveInitialExports(places, roleState);
   await withdrawExports(places);

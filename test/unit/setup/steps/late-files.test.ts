@@ -166,7 +166,7 @@ test('files written while the group waits for the last node are reported, and co
   t.strictSame([filesIn(node.source), uncollectedFiles(node.path)], [{ ...copied, new: 'new' }, undefined]);
 });
 
-test('the listings are dropped if nothing was written until the group started', async (t) => {
+test('the file listings are deleted if nothing was written before the group started', async (t) => {
   const node = await firstNode(t);
   await runTimer(t, node.directory, 'mn2');
   t.strictSame(listedSides(), []);
@@ -182,7 +182,7 @@ test("a rollback brings back what was written to the copy, except the set-up's o
   t.strictSame([filesIn(node.path), node.warnings], [{ ...copied, early: 'early', new: 'new', file: 'edited' }, []]);
 });
 
-test('a copy that returns to the local disk gets the late writes of both sides, but no outdated content', async (t) => {
+test('data that is copied back to the local disk gets the late writes of both sides, and no outdated content', async (t) => {
   const node = await firstNode(t);
   node.shell('printf current >"$source/file"; cp -a "$source" install.xcatha-incoming; printf a >"$source/a"');
   node.job('printf b >b; printf er >>file');

@@ -61,7 +61,7 @@ for (const [title, host, loops] of hosts) {
   });
 }
 
-test('nothing loops while resolv.conf lacks the virtual address', async (t) => {
+test('no DNS loop is reported while resolv.conf lacks the virtual address', async (t) => {
   const { resolvingFacts } = withDnsmasq(t, { files: { '/etc/resolv.conf': 'nameserver 127.0.1.1\n' } });
   t.strictSame((await resolvingFacts(ip, site, [], soon()))?.loops, []);
 });

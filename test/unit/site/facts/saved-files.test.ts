@@ -78,7 +78,7 @@ test('a manifest with a newer layout asks for an upgrade', async (t) => {
   });
 });
 
-test("a dump counts only if its job has xCAT's commands in PATH", async (t) => {
+test("a scheduled dump is accepted only if its job has xCAT's commands in PATH", async (t) => {
   const job = '0 3 * * * root';
   const files = {
     '/etc/cron.d/bare': `# . /etc/profile.d/xcat.sh\nPATH=/usr/bin:/bin\n${job} /opt/xcat/sbin/dumpxCATdb -p /b\n`,

@@ -68,7 +68,7 @@ test('a name that /etc/hosts gives another address is refused', async (t) => {
   );
 });
 
-test('a node with another xCAT does not join; after an upgrade the joined nodes count, not the manifest', async (t) => {
+test('a node with another xCAT version than the joined nodes is refused, whatever the manifest says', async (t) => {
   t.same(printed(joinProblems)(options, manifest, of('2.16.5'), []), []);
   t.match(printed(joinProblems)(options, manifest, of('2.17.0'), []), [/has xCAT 2\.16\.5, this node 2\.17\.0/]);
   t.same(printed(joinProblems)(options, manifest, of('2.17.0'), [record]), []);

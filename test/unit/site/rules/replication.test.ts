@@ -102,7 +102,7 @@ test('while replication prevents a takeover, status and check say "cannot fail o
   }
 });
 
-test('a host that joined without the agents is told that, and not only that DRBD is stopped', async (t) => {
+test('for a host that joined without the agents, the missing agents are reported as the cause', async (t) => {
   const probe = `<lrm><lrm_resources><lrm_resource id="xcat-vip">
     <lrm_rsc_op id="xcat-vip_last_0" operation="monitor" interval="0" call-id="900" rc-code="5" op-status="0"/>
   </lrm_resource></lrm_resources></lrm>`;
@@ -119,7 +119,7 @@ test('an unreadable DRBD state is reported as unknown, and a move is refused', a
   t.match(move, /cannot be read/);
 });
 
-test('an active node that has lost its disk is reported, and may hand over', async (t) => {
+test('an active node that has lost its disk is reported, and a move away from it is allowed', async (t) => {
   const { code, json, result, move } = await answers({ drbd: 'Primary Diskless Connected Established UpToDate' });
   t.same({ code, move }, { code: 1, move: 'to mn1' });
   t.match(json.notes, [/^DRBD r0 has no disk on mn2/]);
@@ -274,7 +274,7 @@ test('a fence-peer handler that works, or is never called, does not affect readi
   t.same([unused.code, unused.wrong], [0, ['drbd-settings']]);
 });
 
-test('a site with auto-promote is advised a clone, not the handler alone', async (t) => {
+test('with auto-promote, the advice is to add a clone as well as the handler', async (t) => {
   const { result } = await answers({ cib: withoutClone, ...edit(/ (fencing|fence-peer) .*/g) });
   t.match(result('drbd-settings'), { state: 'problem', advice: /^first put r0 under a promotable clone/ });
   t.notMatch(result('drbd-settings')?.advice, /set the handler|set fencing/);

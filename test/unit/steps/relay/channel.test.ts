@@ -91,7 +91,7 @@ test('an answer in the node attribute is ignored', async (t) => {
   await t.rejects(answered, /no answer from the active node/);
 });
 
-test('damaged messages, and the answer to a killed run, are not acted on and do not stay', async (t) => {
+test('damaged messages, and the answer to a killed run, are ignored and deleted', async (t) => {
   const { serveRequests, properties } = cluster(t);
   const key = newKeys().getPublicKey();
   const handled: unknown[] = [];

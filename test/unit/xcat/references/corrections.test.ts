@@ -166,7 +166,7 @@ test('the plan for 10,000 nodes is short, and shows no password', async (t) => {
   ]);
 });
 
-test('a further address is entered for its network, and a removal takes it out', async (t) => {
+test('a further address is entered in the tables for its network, and a removal deletes it', async (t) => {
   const six = 'fd00::100';
   const withSix = { ...pair, virtual: [...pair.virtual, { ip: six }] } as const;
   const by = pairAddressing(withSix, ['mn1', 'mn2'], []);

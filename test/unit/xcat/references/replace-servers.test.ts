@@ -12,7 +12,7 @@ test('each address and name of a host is replaced by the virtual address of its 
   t.same(addressing.stranded, ['10.90.0.1', 'mn1-ib', 'mn1-ib.xl.test']);
 });
 
-test('a former address and name that have become the virtual ones stay', async (t) => {
+test("a host's former address and name are kept if they have become the virtual ones", async (t) => {
   const virtual = [{ ip: '10.88.0.1', hostname: 'mn1' }] as const;
   const held = ['10.88.0.1', '10.88.0.3'].map((ip) => ({ ip, prefix: 24 }));
   const { exchange: found } = pairAddressing({ ...pair, virtual, held }, ['mn1a', 'mn1'], ['10.88.0.1']);

@@ -56,7 +56,7 @@ test('a node does not inherit an xcatmaster that it may not reach', async (t) =>
   t.same(changed({ noderes }), ['far2 xcatmaster=10.89.0.1']);
 });
 
-test('another virtual address in the network takes over', async (t) => {
+test('another virtual address in the same network replaces the retired one', async (t) => {
   const networks = [home, { ...far, tftpserver: secondVip, nameservers: secondVip }];
   const after = { ...rest, virtual: [...rest.virtual, { ip: '10.89.0.101' }] as const };
   t.same(changed({ networks, noderes: [{ node: 'far', xcatmaster: secondVip }] }, after), [

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { runningNodeCommands } from '../../../../lib/xcat/references/running-nodes';
 
-test("the command for the nodes' fstab names only what a node can mount", async (t) => {
+test("the command that edits the nodes' fstab covers only sources that a node can mount", async (t) => {
   const top = t.testdir({ images: {}, 'zones.conf': '' });
   const own = ['/etc/xcat', '/root/.xcat', '/etc/dhcp/site.conf', `${top}/zones.conf`];
   const shared = ['/install', ...own, '/tftpboot', `${top}/images`];
