@@ -20,7 +20,7 @@ import { findFiles, isUnit, otherDistributions, selectFiles, usesGuests } from '
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
 
-/** Files at a time. A container test uses a third to half of a core, so four fit on two cores. Each file with guests needs a core. */
+/** Files in parallel. A container test uses a third to half of a core, so four fit on two cores. Each file with guests needs a core. */
 const jobs = { containers: 4, guests: 2 };
 
 /** The length of the table of the slowest files. */
@@ -31,7 +31,7 @@ const log = (line: string) => void process.stdout.write(`${line}\n`);
 async function main(names: readonly string[]): Promise<number> {
   const began = performance.now();
   const all = Boolean(process.env.ALL);
-  // By the sources: build/ keeps the output of files that were deleted or renamed.
+  // Lists the sources, because build/ keeps the output of files that were deleted or renamed.
   const selection = selectFiles(findFiles(join(projectRoot(), 'test')), names, all);
   if (selection.leftOut.length > 0) log(`== only in make test-all: ${selection.leftOut.join(', ')}`);
   const impossible = all ? [] : selection.files.filter((file) => missingFor(file, names));

@@ -31,7 +31,7 @@ function naming(ip: string, where = node): Promise<string> {
   );
 }
 
-/** What check finds beyond the findings of the pair before any change. */
+/** The findings of check, except those that the pair had before any change. */
 async function findings(where = node): Promise<string[]> {
   const found = (await check(where)).filter(({ id, state }) => !/^(ok|skipped)$/.test(state) && !known.includes(id));
   return found.map(({ id, evidence }) => `${id}: ${evidence}`);

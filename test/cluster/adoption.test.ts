@@ -146,7 +146,7 @@ test('the removal keeps all services and data', async (t) => {
   await qemuNodeBoots(t);
 });
 
-/** What the guide leaves to the administrator. */
+/** The manual steps that the guide asks of the administrator. */
 async function followGuide(node: LabNode): Promise<void> {
   await node.writeFile('/etc/cron.d/xcatha', '0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat\n');
   await pretendClockIsSynchronised(site, node);
@@ -175,7 +175,7 @@ async function nothingIsLost(t: Test, address: string): Promise<void> {
   await t.resolves(site.xcat(active, 'makedns', 'cn1'), 'makedns reaches the name server that the zones name');
 }
 
-/** Each node boots from the address in its own network, and DHCP tells it of no address but these. */
+/** Each node boots from the address in its own network, and DHCP hands out no other server address. */
 async function nodesBoot(t: Test, addresses: readonly string[]): Promise<void> {
   await resetStatus(computeNodes.map(({ name }) => name));
   for (const { name, mac, ip, network } of computeNodes) {

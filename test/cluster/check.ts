@@ -12,7 +12,7 @@ import type { Scenarios, Site } from './site';
 /** Checks that cannot pass in a lab: nodes never set the host's clock, and the lab's power switch decides a fencing race. */
 const notInLab = ['time-synchronised', 'fencing-tie'];
 
-/** Before the set-up nothing is a problem. */
+/** Before the set-up, check reports no problem. */
 export async function isFresh(t: Test, node: LabNode): Promise<void> {
   t.same(named(await check(node)), ['time-service']);
   const status = await node.exec(['xcatha-setup', 'status']);

@@ -28,7 +28,7 @@ export const answerMs = 5000;
 /** The timeout for a query whose result a test asserts (ms). The default of one second is for polling. */
 export const generousMs = 60_000;
 
-/** What xCAT's policy lets everybody ask, without a certificate; the answer names the database engine (`dbengine=`). */
+/** A request that xCAT's policy allows without a certificate; the answer names the database engine (`dbengine=`). */
 const openRequest = '<xcatrequest><command>lsxcatd</command><arg>-d</arg></xcatrequest>\n';
 
 /** A client of the management node, outside the cluster. One process sends all queries, to leave CPU time for the nodes. */

@@ -3,7 +3,7 @@ import type { LabNode } from '../lab';
 import { check } from './findings';
 import { Site } from './site';
 
-// Databases that the set-up must refuse, and what goes wrong with one on a running pair.
+// Databases that the set-up must refuse, and database faults on a running pair.
 setFileTimeout(1_800_000);
 
 const postgresqlWal = '/var/lib/postgresql/15/main/pg_wal';

@@ -52,7 +52,7 @@ export async function getLease(site: Site, mac: string, name = '', nic = 'eth0')
   return JSON.parse(await site.lab.outside.run(['python3', '-c', program, nic, mac, name]));
 }
 
-/** Asks the lease's server alone, as a client does when half of the lease is over. Throws when it does not answer. */
+/** Renews a lease by unicast, as a client does when half of it is over. Throws when it does not answer. */
 export async function renewLease(site: Site, mac: string, { address, identifier }: Lease): Promise<Lease> {
   const { outside } = site.lab;
   const ip = (verb: string) => outside.run(['ip', 'address', verb, `${address}/24`, 'dev', 'eth0']);
@@ -61,7 +61,7 @@ export async function renewLease(site: Site, mac: string, { address, identifier 
   return JSON.parse(await renewed.finally(() => ip('delete')));
 }
 
-/** Every server of the lease is this address. */
+/** Every server that the lease names has this address. */
 export function namesOnly(t: Test, lease: Lease, address: string, message: string): void {
   t.has(lease, Object.fromEntries(servers.map((server) => [server, address])), message);
 }

@@ -6,11 +6,11 @@ import { projectRoot } from '../lab/paths';
 import { waitUntil } from '../lab/processes';
 import type { Site } from './site';
 
-// What the tests of xcatha-failover --drill share.
+// Helpers for the tests of xcatha-failover --drill.
 
 export const patienceMs = 300_000;
 
-/** The commands of the guide on notifications that match, as one shell command. */
+/** The matching commands of docs/guide/notifications.md, joined into one shell command. */
 export function commandsOfGuide(pattern: RegExp): string {
   const guide = readFileSync(join(projectRoot(), 'docs/guide/notifications.md'), 'utf8');
   const commands = guide.match(/(?<=^ {4}).*/gm) ?? [];

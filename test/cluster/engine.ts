@@ -5,7 +5,7 @@ export const engineNames = ['sqlite', 'postgresql', 'mariadb'] as const;
 
 export type EngineName = (typeof engineNames)[number];
 
-/** What the tests know of a database engine on the machines of a profile. */
+/** The names and paths of a database engine on a lab profile. */
 export interface Engine {
   readonly name: EngineName;
   /** The name that xCAT uses for the engine. */

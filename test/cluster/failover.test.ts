@@ -55,7 +55,7 @@ test('--deactivate moves the group to the other node, and --activate moves it ba
 test('running requests are named and waited for; a download is reset by the move', async (t) => {
   const [home, next] = [active, site.other(active)];
   const download = await stalledDownload(site, home);
-  // A request that lasts until it is continued.
+  // A request that stays in progress until the test resumes it.
   const signal = (name: string) => `pkill -${name} -f '^xcatd SSL: rpower'`;
   const held = home.run(['timeout', '120', 'sh', '-c', `until ${signal('STOP')}; do sleep 0.1; done`], {
     timeoutMs: 130_000,

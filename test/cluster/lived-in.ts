@@ -5,7 +5,7 @@ import type { Site } from './site';
 
 // A site that has been in production, and edited by hand, for years. survey.ts lists what it serves and holds.
 
-/** The hardware addresses that the site's DHCP server knows, each in another way. */
+/** The hardware addresses that the site's DHCP server knows. Each was added in a different way. */
 export const machines = {
   /** A host that was added to the configuration file. */
   printer: '52:54:00:aa:bb:01',
@@ -55,7 +55,7 @@ const keaHosts = (master: string) => [
   { 'hw-address': machines.camera, 'ip-address': '10.88.0.73', 'next-server': master },
 ];
 
-/** Files that no command of xCAT can make again. */
+/** Files that no xCAT command can regenerate. */
 export const ownFiles = ({ names }: Site): Readonly<Record<string, string>> => ({
   '/install/custom/netboot/rh/compute.pkglist': '#INCLUDE:/install/lists/common.pkglist#\nslurm\n',
   '/install/lists/common.pkglist': 'kernel\n',
@@ -163,7 +163,7 @@ export async function copyOperator(from: LabNode, to: LabNode): Promise<void> {
   await to.run(['sh', '-ec', `base64 -d | tar -C ~${operator} -x`], { input });
 }
 
-/** Apart from `liveIn`, because a site may create its cluster later. */
+/** Separate from `liveIn`, because a site may create its cluster later. */
 export async function addOwnResources(node: LabNode): Promise<void> {
   for (const [scope, xml] of Object.entries(ownResources))
     await node.run(['cibadmin', '--create', '--scope', scope, '--xml-text', xml]);

@@ -105,7 +105,7 @@ test('check names what differs between the hosts, and writes nothing to the CIB'
     mkdir -p /opt/xcat/lib/perl/xCAT_plugin; echo '1;' > /opt/xcat/lib/perl/xCAT_plugin/mysite.pm`;
   await mn2.run(['sysctl', '-q', 'net.ipv4.ip_forward=0']);
   await mn1.run(['sh', '-ec', `${differ}; sysctl -q net.ipv4.ip_forward=1`]);
-  // The timer of mn2 answers: nobody runs check there.
+  // mn2's report comes from its timer, since the test does not run check there.
   let found: string[] = [];
   const allDiffer = async () => {
     found = await findings(mn1, compared);

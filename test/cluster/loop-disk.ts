@@ -16,7 +16,7 @@ export class LoopDisk {
     const file = join(site.lab.sharedDirectory, 'disk');
     await run('mkfs.ext4', ['-q', '-b', '4096', ...options, file, size]);
     const device = (await run('losetup', ['--find', '--show', file])).trim();
-    // An open file keeps the device through power cuts; detached now, it goes with this process.
+    // The open file keeps the detached loop device alive through power cuts, until this process exits.
     openSync(device, 'r');
     await run('losetup', ['--detach', device]);
     const unit = `[Unit]

@@ -54,7 +54,7 @@ const rhel9: Names = {
   shell: 'pcs',
 };
 
-/** By the lab's profiles. */
+/** The names and paths for each lab profile. */
 export const namesOf: Readonly<Record<ProfileName, Names>> = {
   debian12,
   debian13: { ...debian12, postgresql: { ...debian12.postgresql, unit: 'postgresql@17-main' } },

@@ -113,7 +113,7 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   namesOnly(t, leased, site.lab.vip, 'after makedhcp -n, Kea names the virtual address only');
   const download = await stalledDownload(site, dead);
   await sleep(1000);
-  // Holds the server's recovery.
+  // Delays the server's crash recovery.
   const hold = "until pkill -STOP -f '^postgres: .*startup'; do :; done";
   const held = next.run(['timeout', '240', 'bash', '-c', hold], { timeoutMs: 250_000 });
   // As makedhcp -n leaves them, unless the deep monitor has run since.

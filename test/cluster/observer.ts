@@ -28,7 +28,7 @@ export class Observer {
   readonly sights: Sight[] = [];
   readonly #conflicts: Conflict[] = [];
   #watching = true;
-  /** Ends the wait for xcatd's answer. */
+  /** Cancels the wait for xcatd's answer. */
   #giveUp: () => void = () => undefined;
   #done: Promise<unknown> = Promise.resolve();
   readonly #began = performance.now();

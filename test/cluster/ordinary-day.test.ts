@@ -10,7 +10,7 @@ import { missingOffers, type Offer, offers } from './ordinary-day/offers';
 import { preamble, type Row, selectRows } from './ordinary-day/rows';
 import { Site } from './site';
 
-// What works on a single host works on the pair, and a mistake costs no more than it would there. Each row runs before the set-up and
+// What works on a single host works on the pair, and a mistake disrupts no more than it would there. Each row runs before the set-up and
 // after it. ROWS=new-hosts,dhcpd-typo selects rows.
 setFileTimeout(3_600_000);
 const rows = selectRows(process.env.ROWS, Boolean(process.env.LAB_XCAT));

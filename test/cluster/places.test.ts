@@ -75,7 +75,7 @@ test("xCAT's settings for directories and ports are followed", async (t) => {
   });
 });
 
-/** The second node has only what each host needs of its own: the configuration of Apache and of the named unit. */
+/** The second node gets only the files that are not shared: the configuration of Apache and of the named unit. */
 async function prepare(site: Site, mn1: LabNode, mn2: LabNode): Promise<void> {
   for (const file of [...files, '/shared/mirror/file']) await addFile(mn1, file);
   await mn1.run(['install', '-d', '-g', 'bind', '-m', '775', '/srv/zones', '/etc/site-dns']);

@@ -6,7 +6,7 @@ import type { Site } from './site';
 
 // Tests that `make campaign` would detect a broken invariant, and runs the first faults of one fixed seed.
 
-/** The observer sees each part of the role that is on both nodes. */
+/** The observer detects each part of the management node that is active on both nodes. */
 export async function seeConflicts(t: Test, site: Site): Promise<void> {
   const standby = site.other(await site.waitActive());
   const observer = Observer.watch(site);

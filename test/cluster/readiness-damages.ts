@@ -5,9 +5,9 @@ export interface Damage {
   readonly what: string;
   readonly make: string;
   readonly undo: string;
-  /** What the active node must have for it. */
+  /** The preparation that this fault needs on the active node. */
   readonly onActive?: { readonly make: string; readonly undo: string };
-  /** The reasons that it gives, each with its id in front. */
+  /** The expected reasons, each prefixed with its id. */
   readonly reason: RegExp;
 }
 

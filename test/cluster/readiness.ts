@@ -14,7 +14,7 @@ interface Status {
   readonly code: number | null;
   readonly state: string;
   readonly remarks: readonly string[];
-  /** Each with its id in front. */
+  /** Each reason is prefixed with its id. */
   readonly reasons: readonly string[];
 }
 
@@ -31,7 +31,7 @@ async function attributes(node: LabNode): Promise<string[]> {
   );
 }
 
-/** Demands a test, and runs both nodes' services instead of waiting for their timers. */
+/** Requests a readiness test, and runs both nodes' services instead of waiting for their timers. */
 async function retest(active: LabNode, passive: LabNode): Promise<Status> {
   const verdict = () =>
     active.run(['attrd_updater', '--query', '--name', 'xcatha-test-verdict', '--node', passive.name]);

@@ -4,7 +4,7 @@ import { network } from '../lab/network';
 import { waitUntil } from '../lab/processes';
 import { Site } from './site';
 
-// Pacemaker's own records can be wrong, and stay so. On Pacemaker 3, which has all of these cases.
+// Cases in which Pacemaker's own records are wrong and stay wrong. They run on Pacemaker 3, which has all of them.
 setFileTimeout(900_000);
 
 let site: Site;
@@ -19,7 +19,7 @@ test('a pair is set up with --ping', async (t) => {
 test('a passive node with a fail count but no recorded failure still takes over', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
-  // What a restart of its controller leaves of a failed start.
+  // The state that a failed start leaves after the controller has restarted.
   const left = { 'last-failure': String(Math.floor(Date.now() / 1000)), 'fail-count': 'INFINITY' };
   for (const [name, value] of Object.entries(left)) {
     await there.run(['attrd_updater', '--name', `${name}-xcat-vip#start_0`, '--update', value]);

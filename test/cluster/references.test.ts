@@ -67,7 +67,7 @@ test('the printed commands update a running node', async (t) => {
     '/opt/xcat/xcatinfo': `XCATSERVER=${server}\n`,
     '/etc/fstab': `${name}:/install /install nfs noauto 0 0\n${own}:/scratch /scratch nfs noauto 0 0\n`,
   });
-  // The other host has no part in this pair, and stands in for the node.
+  // The other host is not set up in this test, and plays the compute node.
   const running = site.lab.node('mn2');
   await running.run(['mkdir', '-p', '/etc/rsyslog.d']);
   for (const [path, text] of Object.entries(files(own, 'mn1.xl.test'))) await running.writeFile(path, text);
@@ -103,7 +103,7 @@ test('a node outside the group all is reported', async (t) => {
 test('a set-up on the running pair that is killed can be rolled back, or resumed', async (t) => {
   const state = () => xcat('cat /tftpboot/pxelinux.cfg/gpu1; lsdef gpu1 -i conserver,xcatmaster');
   const before = await state();
-  // Found before xCAT's own. The tables have been changed when it is called.
+  // This wrapper precedes xCAT's own command in PATH. The tables have been changed by the time it is called.
   await node.writeFile('/usr/local/sbin/makeconservercf', '#!/bin/sh\nrm "$0"; kill -9 $PPID\n', 0o755);
   await node.run(['cp', '-p', '/usr/local/sbin/makeconservercf', '/root/makeconservercf']);
   t.not((await node.exec(site.setupCommand, limit)).code, 0);

@@ -315,7 +315,7 @@ async function isRefused(t: Test, command: readonly string[], why: RegExp, code?
   t.equal(await wholeSnapshot(node), before, 'the node is as it was');
 }
 
-/** The command ends with this code (any but 0 when none is given) and says why in one line. */
+/** Asserts that the command exits with this code (by default, any but 0) and gives a one-line reason. */
 async function saysWhy(t: Test, command: readonly string[], why: RegExp, code?: number): Promise<void> {
   const result = await node.exec(command, { timeoutMs: 120_000 });
   if (code === undefined) t.not(result.code, 0, 'it is refused');

@@ -34,7 +34,7 @@ export async function lose(site: Site, node: LabNode): Promise<void> {
   await waitUntil(isGone, 240_000, `${node.name} is fenced`);
 }
 
-/** Saves the disk of a container with a fresh xCAT. The result puts it back while the node is off, as a host that is in no cluster. */
+/** Saves the disk of a container with a fresh xCAT. The returned function restores it, without a cluster, while the node is off. */
 export async function saveInstallation(site: Site, node: LabNode): Promise<() => Promise<void>> {
   const copy = join(site.lab.sharedDirectory, `installation-${node.name}`);
   const sync = (from: string, to: string) =>

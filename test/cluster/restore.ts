@@ -43,7 +43,7 @@ export async function tablesOf(site: Site, node: LabNode): Promise<string[]> {
   return dumps.split('\n').sort();
 }
 
-/** What a site has that a restore must bring back. */
+/** The site's data that a restore must bring back. */
 export interface Valuables {
   readonly late: Late;
   readonly tables: readonly string[];
@@ -52,7 +52,7 @@ export interface Valuables {
   readonly sshKey: string;
 }
 
-/** Gives the management node work that exists only on the shared storage. */
+/** Creates data that exists only on the shared storage. */
 export async function workOn(site: Site, active: LabNode): Promise<Valuables> {
   await addDynamicRange(site, active);
   const late = await learnLate(site, active);

@@ -35,7 +35,7 @@ const states = (node: LabNode, ...units: string[]) =>
   );
 const configuration = () => active.run(['cibadmin', '--query', '--scope', 'configuration']);
 
-/** What a node in the second network is told. */
+/** The server addresses that a node in the second network gets. */
 function secondNetworkSnapshot(): Promise<string> {
   return sh(
     active,
@@ -48,7 +48,7 @@ function secondNetworkSnapshot(): Promise<string> {
 /** The steps that write to the journal a third time, for their undo. */
 const noting = ['copy', 'references', 'services', 'stop', 'last-copy'].map((name) => `retire-${name}`);
 
-/** Kills the run when a step has done all its work, and the journal does not know yet. */
+/** Kills the run after a step has finished, but before the journal records that. */
 async function killAtEndOf(t: Test, id: string): Promise<void> {
   const { steps } = JSON.parse(await active.run([...retire, '--dry-run', '--json'], limit));
   const ids: string[] = steps.filter(({ state }) => state === 'todo').map((step) => step.id);

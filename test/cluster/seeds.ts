@@ -3,7 +3,7 @@ import type { Site } from './site';
 
 /** A defect that an administrator, an upgrade or a crash can leave, with the commands that inject and undo it. */
 export interface Seed {
-  /** The check that names it. */
+  /** The check that reports the defect. */
   readonly id: string;
   /** The expected evidence, if the check covers several conditions. */
   readonly evidence?: RegExp;
@@ -12,7 +12,7 @@ export interface Seed {
   /** Shell text; $1 is the name of the standby, $2 that of the management node. */
   readonly make: string;
   readonly undo: string;
-  /** Checks that see it too. */
+  /** Other checks that report it too. */
   readonly also?: readonly string[];
 }
 

@@ -28,7 +28,7 @@ export async function letServiceNodeIn(t: Test, site: Site, active: LabNode): Pr
   t.ok(await serviceNodeReads(site, active), 'a service node works on the database');
 }
 
-/** Whether the service node reads xCAT's tables, the way that the management node's cfgloc says. */
+/** Whether the service node can read xCAT's tables with the management node's cfgloc. */
 export async function serviceNodeReads(site: Site, active: LabNode): Promise<boolean> {
   const env = {
     HOME: '/root',

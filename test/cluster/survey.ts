@@ -6,7 +6,7 @@ import { addRecord, machines, operator, ownFiles } from './lived-in';
 import { image } from './netboot';
 import type { Site } from './site';
 
-// What a lived-in site serves and holds, as its users see it. Nothing here knows of xcatha.
+// A survey of a production site's services and data, as its users see them. It does not depend on xcatha.
 
 /** The lines of each answer, by question. */
 export type Survey = Readonly<Record<string, readonly string[]>>;
@@ -82,7 +82,7 @@ zone "${domain}" { type secondary; primaries { ${primary}; }; };
   }
 }
 
-/** What a survey must contain for a comparison with it to mean something. */
+/** The minimum content of a survey. Without it, a comparison could pass on empty answers. */
 const expected: Readonly<Record<string, RegExp>> = {
   dns: /license\S+\s+3600\s+IN\s+A\s+10\.88\.0\.71[\s\S]*10\.88\.0\.80[\s\S]*10\.88\.0\.81/,
   secondary: /^learns/,

@@ -8,7 +8,7 @@ import { members, Site, type SiteChoices } from './site';
 
 /** What the lab has already: the hosts, cn1 and its BMC, the virtual address. */
 const taken = [1, 2, 11, 61, 100];
-/** With cn1 they are 200. */
+/** Together with cn1, these make 200 nodes. */
 const addresses = new Map(
   Array.from({ length: 240 }, (_, index) => index + 1)
     .filter((number) => !taken.includes(number))
@@ -114,7 +114,7 @@ export function weekTests(choices: SiteChoices): void {
 
   /** xCAT knows all nodes, so do DNS and DHCP, and each member runs without a failure. */
   async function isWhole(t: Test): Promise<void> {
-    // Not by nodels: into a pipe, the real one may print a part of them.
+    // Not with nodels: the real one may print only some of the nodes into a pipe.
     const table = await site.xcat(active, 'tabdump', 'nodelist');
     const defined = [...table.matchAll(/^"([^"]+)"/gm)].map(([, name]) => name ?? '');
     t.same([...defined].sort(), [...names].sort(), `xCAT knows all of ${names.length} nodes`);
@@ -130,7 +130,7 @@ export function weekTests(choices: SiteChoices): void {
       nodelist: () => ({ groups: 'all,compute' }),
       hosts: (name) => ({ ip: addresses.get(name) ?? '' }),
       mac: (name) => ({ mac: `52:54:00:00:02:${Number(name.slice(1)).toString(16).padStart(2, '0')}` }),
-      // No BMC in a lab answers: more consoles would keep the real xcatd busy with asking for them.
+      // No BMC answers in a lab, so more consoles would keep the real xcatd busy with BMC queries.
       nodehm: (name) => ({ mgt: 'ipmi', ...(Number(name.slice(1)) < 8 ? { cons: 'ipmi' } : {}) }),
       ipmi: () => ({ bmc: '10.88.0.61' }),
     };
@@ -150,7 +150,7 @@ export function weekTests(choices: SiteChoices): void {
     return active.run(['sha256sum', '/etc/xcat/cert/ca.pem', '/root/.xcat/ca.pem']);
   }
 
-  /** What the scripts of xCAT's packages do at their end, on whichever node. */
+  /** Does what the post-install scripts of xCAT's packages do, on either node. */
   async function upgrade(node: LabNode): Promise<void> {
     await site.xcat(node, 'xcatconfig', '-u');
     await node.run(['systemctl', 'restart', 'xcatd', site.names.http], limit);

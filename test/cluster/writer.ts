@@ -21,7 +21,7 @@ export class Writer {
     private readonly pauseMs: number,
   ) {}
 
-  /** Begins to write, with a pause (ms) after each answer: without one the client takes the nodes' processor time. */
+  /** Starts writing, with a pause (ms) after each answer so that the client leaves CPU time for the nodes. */
   static async start(site: Site, pauseMs = 250): Promise<Writer> {
     const active = await site.waitActive();
     const credential = await active.readFile('/root/.xcat/client-cred.pem');
@@ -50,7 +50,7 @@ export class Writer {
 
   /** The acknowledged writes that a management node does not have. */
   async lost(active: LabNode): Promise<number[]> {
-    // What is acknowledged while the table is read may not be in it.
+    // A write that is acknowledged while the table is being read may be missing from the result.
     const before = [...this.acknowledged];
     return lostWrites(await this.site.xcat(active, 'tabdump', 'site'), before);
   }

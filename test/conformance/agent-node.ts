@@ -89,7 +89,7 @@ export class AgentNode {
     await this.node.exec(['timeout', '--signal=KILL', `${afterMs / 1000}s`, ...words]);
   }
 
-  /** Installs one of the two builds as the one program behind all names. */
+  /** Installs one of the two builds as the program that all agents and commands link to. */
   async install(runtime: Runtime): Promise<void> {
     const tree = join(projectRoot(), 'build', runtime === 'bun' ? 'root' : 'root-node');
     copyFileSync(join(tree, program), join(this.node.root, `${program}.new`));
@@ -157,7 +157,7 @@ export function ends(t: Test, outcome: Outcome, code: number, id?: string, messa
   t.equal(stderr.trimEnd().split('\n').length, 1, `${message} on one line`);
 }
 
-/** Checks that a call succeeded, and silently. */
+/** Asserts that a call succeeded without output. */
 export function succeeds(t: Test, { code, stdout, stderr }: Outcome, message = ''): void {
   t.strictSame({ code, stdout, stderr }, { code: 0, stdout: '', stderr: '' }, message);
 }

@@ -16,7 +16,7 @@ echo '<?xml version="1.0"?><resource-agent name="drbd"><version>1.0</version>
 </actions></resource-agent>'
 `;
 
-/** The configuration as crm, pcs and CIB XML: the same in the cluster, and one that does what it should. */
+/** The crm, pcs and CIB XML formats give the same configuration, and the scheduler handles it as intended. */
 export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shells): Promise<void> {
   const node = lab.node('mn1');
   await node.writeFile('/usr/lib/ocf/resource.d/linbit/drbd', drbdAgent, 0o755);
@@ -26,7 +26,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
       further: [drbdClone(oldRoles)],
     });
 
-  // pcs takes a second for each of its twenty commands: what newer shells have to show again is chosen.
+  // pcs takes a second for each of its twenty commands, so newer shells repeat only selected cases.
   const byOlderShells: [string, ClusterModel][] = [
     [
       'a clone, and nodes to keep off',
@@ -182,7 +182,7 @@ function simulate(node: LabNode, args: readonly string[]): Promise<string> {
   return node.run(['crm_simulate', '--simulate', ...args], { env: { CIB_shadow_dir: '/root/cib' } });
 }
 
-/** Lets the cluster's scheduler work on a CIB file until it has nothing left to do; what it has stopped and started of ours, by short names. */
+/** Runs the scheduler on a CIB file until it is idle. Returns the short names of xcatha's resources that it stopped and started. */
 async function simulateAll(
   node: LabNode,
   from: string,

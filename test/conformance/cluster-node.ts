@@ -39,7 +39,7 @@ function installRegistrar(lab: Lab): void {
   cpSync(join(sourceTree, 'crm-templates'), join(lab.sharedDirectory, '.crm-templates'), { recursive: true });
 }
 
-/** Does a job of lib/cluster in a node. */
+/** Calls a function of lib/cluster on a node. */
 export async function registrar(node: LabNode, job: RegistrarJob): Promise<RegistrarAnswer> {
   return JSON.parse(await node.run([program, JSON.stringify(job)])) as RegistrarAnswer;
 }
@@ -49,7 +49,7 @@ export function onFile(node: LabNode, cibFile: string, argv: readonly string[], 
   return node.run(argv, { env: { CIB_file: cibFile }, input });
 }
 
-/** What crm_diff finds different in two CIBs of a node besides their versions; empty when they are the same. */
+/** The crm_diff of two CIB files on a node, ignoring their versions. Empty if they are equal. */
 export async function difference(node: LabNode, one: string, other: string): Promise<string> {
   const unversioned = async (file: string) => {
     const text = (await node.readFile(file)).replace(
@@ -88,7 +88,7 @@ export async function verify(node: LabNode, file: string): Promise<void> {
   if (code !== 0 && !warned) throw new Error(`crm_verify: ${said.join('; ')}`);
 }
 
-/** What a site has as storage, added to the cluster of the lab. */
+/** Adds a site's storage resources to the lab's cluster. */
 const storageResources = `<resources>
   <primitive id="fs" class="ocf" provider="pacemaker" type="Dummy"/>
   <clone id="gpfs-clone"><primitive id="gpfs" class="ocf" provider="pacemaker" type="Dummy"/></clone>
@@ -105,7 +105,7 @@ export async function load(node: LabNode, format: Format, text: string, cibFile:
   if (format === 'cib') await onFile(node, cibFile, ['cibadmin', '--modify', '--allow-create', '--xml-file', file]);
 }
 
-/** A copy of the cluster's configuration as a file, with storage in it; `name` makes it this test's own. */
+/** Copies the cluster's configuration, with storage resources, to a file. `name` keeps the files of different tests apart. */
 export async function freshCib(node: LabNode, name: string): Promise<string> {
   const file = `/root/cib/${name}.xml`;
   await node.writeFile(file, await node.run(['cibadmin', '--query']));
@@ -113,7 +113,7 @@ export async function freshCib(node: LabNode, name: string): Promise<string> {
   return file;
 }
 
-/** A lab whose cluster has the agents and nothing registered; taken down by its user. */
+/** A lab with the agents installed and no resources registered. The caller takes it down. */
 export async function clusterLab(name: string, log: (line: string) => void, profile?: ProfileName): Promise<Lab> {
   const { xcathaTree } = builtTrees();
   if (!xcathaTree) throw new Error('xcatha is not installed in build/root: make install DESTDIR=build/root');

@@ -20,7 +20,7 @@ async function epoch(node: LabNode, file: string): Promise<string> {
   return /<cib [^>]*\bepoch="(\d+)"/.exec(await node.readFile(file))?.[1] ?? '';
 }
 
-/** Registration by each shell, by hand, from both nodes, and what must survive it or be refused. */
+/** Tests of the registration: with each shell, by hand and from both nodes, with settings that must survive and refusals. */
 export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: Shells): Promise<void> {
   const node = lab.node('mn1');
 
@@ -185,7 +185,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       'change xcat-services monitor (depth 0) interval from 20s to 5s',
       'add resource xcat-network beside the group, where xcat-shareddata is',
     ]);
-    // What the cluster has noted of the former agent: a change of its parameter services is a restart of xcatd.
+    // The CIB records that, with the former agent, a change of the parameter services restarts xcatd.
     t.match(recorded('cib-fenced.xml'), /id="xcat-services_last_0" .* op-force-restart="[^"]* services /);
     const log = await node.run(['crm_simulate', '--simulate', '--xml-file', cibFile]);
     const actions = [...log.matchAll(/Resource action: (\S+)\s+(\S+) on/g)].map(([, id, task]) => `${task} ${id}`);
@@ -228,7 +228,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
   });
 
   await t.test('registration in a live cluster is idempotent and reversible', async (t) => {
-    // The group is not to start: there is no xCAT in these nodes.
+    // The group must not start, because these nodes have no xCAT.
     await node.run(['crm_attribute', '--type', 'crm_config', '--name', 'maintenance-mode', '--update', 'true']);
     await node.run(['cibadmin', '--query']).then((text) => node.writeFile('/root/cib/live-before.xml', text));
     const first = await registrar(node, { action: 'register', request });

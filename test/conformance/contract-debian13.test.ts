@@ -32,7 +32,7 @@ test('on PostgreSQL, the agents that depend on the database pass ocf-tester', as
   await testersOn(t, agents, onPostgresql, ['xcat-shareddata', 'xcat-db', 'xcat-services']);
 });
 
-// What was set up before is found by probing, and the set-up and the log each say once what is assumed.
+// The agents find the units and paths by probing. The set-up and the log each report the assumptions once.
 test('on an unknown distribution, the agents work and the assumptions are logged once', async (t) => {
   const agents = await lab;
   const { node } = agents;
@@ -49,7 +49,7 @@ test('on an unknown distribution, the agents work and the assumptions are logged
   t.match(setup.stderr, assumed, 'the set-up says what it assumes');
   t.match(setup.stderr, 'PostgreSQL would be in /var/lib/postgresql and /etc/postgresql');
   t.equal(await said(), '0');
-  // That one is not set up, so its own xCAT runs on.
+  // mn2 is not set up, so its own xCAT is still running.
   const other = agents.lab.node('mn2');
   if (other.hasPower()) await other.run(['systemctl', 'stop', 'xcatd']);
   for (const { name, good } of subjectsOn(onPostgresql)) {

@@ -41,7 +41,7 @@ for (const runtime of runtimes) {
   test(`built for ${runtime}`, async (t) => {
     const agents = await lab;
     await agents.install(runtime);
-    // What the shells show, and which texts are refused, does not depend on the build.
+    // The shells' output and the validation of values do not depend on the build.
     const isUsual = runtime === 'bun';
     for (const subject of isUsual ? subjects : []) {
       await t.test(`${subject.name}: its meta-data is valid and shown by the shells`, (t) =>
@@ -58,12 +58,12 @@ for (const runtime of runtimes) {
       );
     }
     t.equal(await wholeSnapshot(agents.node), before, 'none of it has changed the node');
-    // It calls the actions, whose answers to the cluster do not depend on the build either.
+    // ocf-tester checks the actions' return codes, which do not depend on the build either.
     if (isUsual) await testersOn(t, agents, defaultDeployment, names);
   });
 }
 
-/** Every parameter with every text that it cannot have, and a required one with none. */
+/** Tries each invalid value of each parameter, and omits each required one. */
 function badTexts({ definition, good }: Subject): [parameter: string, text: string][] {
   return Object.entries(definition.parameters).flatMap(([name, row]) => {
     const byType = row.type === 'string' || row.type === 'list' ? [] : badByType[row.type];
@@ -121,7 +121,7 @@ async function callers(t: Test, agents: AgentNode, { name, good }: Subject): Pro
   const nobody = await agents.call(name, 'meta-data', {}, { user: 'nobody' });
   t.strictSame([nobody.code, nobody.stderr], [0, ''], 'meta-data by nobody');
   succeeds(t, await agents.call(name, 'validate-all', good, { user: 'nobody' }), 'validate-all by nobody');
-  // What the current directory holds is not read: a file there must not be able to set parameters or run code.
+  // Files in the current directory must not be able to set parameters or run code.
   await node.writeFile(
     '/run/trap/.env',
     'OCF_RESKEY_ip=10.88.0.999\nOCF_RESKEY_directory=relative\nOCF_RESKEY_database=x\n',

@@ -18,7 +18,7 @@ const postgresql: ServerUnderTest = {
   otherVersion: '14',
   vital: { file: 'global/pg_control', words: /: (FATAL|PANIC): / },
   sql: (text, database = 'postgres') => ['runuser', '-u', 'postgres', '--', 'psql', '-q', '-d', database, '-c', text],
-  // Three of them are kept for superusers.
+  // Three of these connections are reserved for superusers.
   fewConnections: ['ALTER SYSTEM SET max_connections = 5', 'ALTER SYSTEM SET max_wal_senders = 0'],
   manyConnections: ['ALTER SYSTEM RESET ALL'],
   needsRestart: true,

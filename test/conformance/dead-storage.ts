@@ -23,7 +23,7 @@ while True:
 
 const program = '/run/dead-storage.py';
 
-/** Storage that has died: from now on, whatever touches `path` (a directory of the node) or below waits for ever. */
+/** Hung storage: every access to `path`, a directory of the node, or below it blocks indefinitely. */
 export class DeadStorage {
   private constructor(
     private readonly node: LabNode,

@@ -3,7 +3,7 @@ import { unregister } from '../../lib/cluster/change/unregister';
 import { clusterSituation } from '../../lib/cluster/state/situation';
 import { Failure } from '../../lib/ocf/failure';
 
-/** What a test asks inside a node of lib/cluster. */
+/** A call of lib/cluster that a test runs on a node. */
 export interface RegistrarJob {
   readonly action: 'plan' | 'register' | 'unregister' | 'status';
   readonly request?: RegistrationRequest;

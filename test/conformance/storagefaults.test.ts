@@ -46,16 +46,16 @@ test('stop fails while an xcatd process is blocked on hung storage', async (t) =
   if (!storage) throw new Error('there is no storage');
   await storage.prepare(node);
   for (const agent of members) await succeed(t, agents, agent, 'start');
-  // A client whose certificates are elsewhere, else it would wait for them itself.
+  // The client's certificates are outside the shared storage, or the client itself would block on them.
   const home = '/run/client';
   await node.run(['mkdir', '-p', home]);
   await node.run(['cp', '-rL', '/root/.xcat', home]);
   await storage.injectFault(node);
   await node.run(['sh', '-c', `HOME=${home} setsid /opt/xcat/sbin/tabdump site </dev/null >/dev/null 2>&1 &`]);
-  // Until somebody kills it, it sleeps as if it could be interrupted.
+  // The process shows as in interruptible sleep until it is sent a fatal signal.
   const waits = async () => /^request_wait_answer +xcatd: /m.test(await node.run(['ps', '-eo', 'wchan:24=,args=']));
   await waitUntil(waits, 120_000, 'xcatd waits for its tables');
-  // Nothing ends that process: whatever it writes may reach the storage after another node has begun to write there.
+  // That process cannot be killed, so its writes may reach the storage after another node has taken over.
   const outcome = await act(agents, 'xcat-services', 'stop');
   const situation = 'a process of xcatd waits for a shared directory that does not answer';
   fault(t, outcome, { agent: 'xcat-services', situation, action: 'stop', code: 1, id: 'services-stay' });
@@ -170,7 +170,7 @@ async function meets(
 
 function row({ situation, answers }: Storage, agent: AgentName, action: FaultAction) {
   const [code, id] = answers[agent]?.[action] ?? [action === 'probe' ? 7 : 0, undefined];
-  // The three engines have little in common here; these are the faults of the first.
+  // The engines behave differently under these faults, so the record names the one tested.
   const name = agent === 'xcat-db' ? 'xcat-db on SQLite' : agent;
   return { agent: name, situation, action, code, ...(id === undefined ? {} : { id }) };
 }

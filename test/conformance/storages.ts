@@ -9,7 +9,7 @@ export type Answer = readonly [code: number, id: string];
 
 /** Shared storage with one injectable fault. */
 export interface Storage {
-  /** What has happened, as docs/faults.md says it. */
+  /** The situation's heading in docs/faults.md. */
   readonly situation: string;
   /** Mounts the shared data without the fault. */
   readonly prepare: (node: LabNode) => Promise<void>;

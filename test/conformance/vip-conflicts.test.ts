@@ -18,7 +18,7 @@ vipTests('vip-conflicts', {
   'a duplicate IPv6 address that appears later degrades the resource if ndisc6 is installed': duplicateIpv6,
 });
 
-/** The first complaint of the deep monitor. Right after a start it does not ask the network again. */
+/** The first problem that the deep monitor reports. Right after a start it does not probe the network again. */
 function firstComplaint(agents: AgentNode, parameters: Parameters): Promise<Outcome> {
   const monitor = () => agents.monitor('xcat-vip', parameters, 10);
   return waitFor(monitor, ({ code }) => code !== 0, 'the monitor finds the other host');
@@ -72,7 +72,7 @@ async function askedByPing(t: Test, agents: AgentNode): Promise<void> {
   });
 }
 
-/** Debian has two: this one takes -D for something else and never names a host. */
+/** Debian has two arping programs. This one gives -D another meaning, and never names a host. */
 async function otherArping(t: Test, agents: AgentNode): Promise<void> {
   await addPackages(agents.node, 'bookworm', ['arping', 'libnet1', 'libpcap0.8']);
   t.match((await agents.node.exec(['/usr/sbin/arping', '--help'])).stdout, 'Habets');
@@ -125,7 +125,7 @@ async function givenUp(t: Test, agents: AgentNode): Promise<void> {
     node.run(['sh', '-c', `echo ${value} >/proc/sys/net/ipv6/conf/eth0/keep_addr_on_down`]);
   succeeds(t, await agents.call('xcat-vip', 'start', vip6));
   await withOtherHost(agents, `${ip6}/64`, async () => {
-    // The kernel looks again when an interface comes up with the addresses that it had.
+    // The kernel repeats duplicate address detection when an interface comes up with its former addresses.
     await keepAddresses(1);
     await node.run(['ip', 'link', 'set', 'eth0', 'down']);
     await node.run(['ip', 'link', 'set', 'eth0', 'up']);

@@ -14,7 +14,7 @@ export const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'
 
 export type VipCase = (t: Test, agents: AgentNode) => Promise<void>;
 
-/** Runs cases on a node, with both builds, in an order in which each leaves the node as it found it; that is checked too. */
+/** Runs the cases on a node with both builds, and asserts that they leave it unchanged. */
 export function vipTests(name: string, cases: Readonly<Record<string, VipCase>>, prepare?: VipPreparation): void {
   const lab = agentNode(name, { setUp: false }).then(async (agents) => {
     await prepare?.(agents);
@@ -48,7 +48,7 @@ async function snapshot({ node }: AgentNode): Promise<string> {
   return [await namesSnapshot(node), addresses, settings].join('\n');
 }
 
-/** Where a node holds an address: what `ip` says of it, empty when it is nowhere. */
+/** The output of `ip` for an address on a node. Empty if the node does not have it. */
 export function placesOf({ node }: AgentNode, address = ip): Promise<string> {
   return node.run(['ip', '-o', 'address', 'show', 'to', address]);
 }
@@ -62,7 +62,7 @@ export async function withOtherHost(
   const mac = (await lab.outside.run(['cat', '/sys/class/net/eth0/address'])).trim();
   await lab.outside.run(['ip', 'address', 'add', address, 'dev', 'eth0', ...(address.includes(':') ? ['nodad'] : [])]);
   try {
-    // On a busy machine a question to a host that has just come may stay without an answer.
+    // On a busy machine, a host that has just got the address may miss the first probe.
     const reaches = async () => (await lab.outside.exec(['ping', '-c', '1', '-W', '1', node.address])).code === 0;
     await waitUntil(reaches, 120_000, 'the other host reaches the node');
     await work(mac);

@@ -160,7 +160,7 @@ async function twoAddresses(t: Test, agents: AgentNode): Promise<void> {
     }
   }
   await node.run(['mv', '/etc/nsswitch.conf.saved', '/etc/nsswitch.conf']);
-  // Of two names the node has the first, and goes on with the other one when that is gone.
+  // With two host names, the node takes the first, and switches to the second when the first address stops.
   const other = { id: six.id, parameters: { ...vip6, hostname: 'xcatmn6' } };
   for (const each of [four, other]) succeeds(t, await act(each, 'start'));
   t.equal((await node.run(['hostname'])).trim(), 'xcatmn');
@@ -168,7 +168,7 @@ async function twoAddresses(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(four, 'stop'));
   t.equal((await node.run(['hostname'])).trim(), 'xcatmn6');
   succeeds(t, await act(other, 'monitor', 10_000));
-  // After a power cut only one of them comes back here: nothing is left of the other one.
+  // After a power cut only one address starts here again, and the other must leave no trace.
   succeeds(t, await act(four, 'start'));
   await agents.losePower();
   succeeds(t, await act(four, 'start'));

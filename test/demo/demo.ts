@@ -7,7 +7,7 @@ import { recording } from './recording';
 import { Stage } from './stage';
 
 /**
- * The whole story on real nodes: two fresh hosts, the first one's set-up, the second one's without an outage, a planned move, a power cut of the active
+ * The demo, on real nodes: two fresh hosts, the first one's set-up, the second one's without an outage, a planned move, a power cut of the active
  * node, its return. Shows what happens while it happens, and ends with the times. Exit code 0 only when all of it worked.
  */
 async function demo(): Promise<void> {

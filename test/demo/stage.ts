@@ -38,7 +38,7 @@ export class Stage {
     this.#last = text;
   }
 
-  /** Does a step and notes how long it took, for the timeline. */
+  /** Runs a step, and records its duration for the timeline. */
   async timed<Result>(what: string, step: () => Promise<Result>): Promise<Result> {
     const begin = performance.now();
     const result = await step();
@@ -46,7 +46,7 @@ export class Stage {
     return result;
   }
 
-  /** Notes for the last step for how long clients were without each service. */
+  /** Records how long each service was unavailable during the last step. */
   outages(observer: Observer, since: number): void {
     const step = this.#steps.at(-1);
     if (!step) return;

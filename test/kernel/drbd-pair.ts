@@ -4,7 +4,7 @@ import { guestDisks, type LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { type GuestChoices, guestSite, slowMonitors } from './support';
 
-// What the scenarios with --drbd share.
+// Helpers for the scenarios with --drbd.
 
 /** Two guests with a blank disk each, in a cluster without fencing devices. With `secondNetwork`, DRBD replicates over that. */
 export function blankPair(t: Test, name: string, choices: Omit<GuestChoices, 'storage'> = {}): Promise<Site> {

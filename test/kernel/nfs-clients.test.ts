@@ -138,7 +138,7 @@ async function served(t: Test, when: string, client: LabNode, ...servers: [LabNo
   t.equal(complaints, null, `${when}: its kernel has lost no lock`);
 }
 
-/** What is left of a list after it has had time to become empty. */
+/** Waits for a list to become empty, and returns what remains. */
 async function settled(list: () => Promise<string[]>): Promise<string[]> {
   const isEmpty = async () => (await list()).length === 0;
   return waitUntil(isEmpty, limitMs, 'nothing is left').then(() => [], list);

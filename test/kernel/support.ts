@@ -4,7 +4,7 @@ import { Site, type SiteChoices } from '../cluster/site';
 import { guestDisks, type Lab, type LabNode } from '../lab';
 import { guestFileSeconds } from '../suite';
 
-// What the scenarios on guests share.
+// Helpers for the scenarios on guests.
 
 setFileTimeout(guestFileSeconds * 1000);
 

@@ -6,7 +6,7 @@ import { Lab, type LabNode } from '../lab';
 import { ensurePrograms } from '../lab/prerequisites';
 import { makePackage, run } from './made';
 
-// The packages as they are made by `make deb` and `make rpm`: what is in them, and what they do to a clean node.
+// The packages of `make deb` and `make rpm`: their contents, and their effect on a clean node.
 setFileTimeout(1_800_000);
 
 const agents = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-services'];

@@ -5,7 +5,7 @@ import type { ServerEngine } from '../lab';
 export interface SweptDatabase {
   /** Its name for the agents and xcatha-setup. */
   readonly name: 'sqlite' | ServerEngine;
-  /** Where its data is on the shared directory, as patterns of find's -path: what it writes there is compared as rows. */
+  /** Its data on the shared directory, as patterns for find's -path. That data is compared by rows, not by files. */
   readonly files: readonly string[];
   /** The command that prints a table's rows while the database runs. */
   readonly rowsOf: (table: string) => readonly string[];

@@ -39,7 +39,7 @@ export class FirstNode implements SweepTarget {
   readonly undoCommand: readonly string[] = ['xcatha-setup', 'remove'];
   readonly #units: readonly string[];
   readonly #directories: readonly string[];
-  /** The services that run before. */
+  /** The services that run before the set-up. */
   #running: readonly string[] = [];
 
   constructor(

@@ -100,7 +100,7 @@ function sampled(size: number): Extent {
   return isFull ? extentAsked() : { ...extentAsked(), points: 'each', atMost: size };
 }
 
-/** All of it, or the part, the action and the points that are asked for. */
+/** The whole sweep, or only the requested part, action and points. */
 function extentAsked(): Extent {
   const [only, other] = chosen('ACTION', ['start', 'stop'] as const);
   const { POINT: point = '' } = process.env;

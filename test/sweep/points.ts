@@ -142,7 +142,7 @@ function described(call: TracedCall): string {
   return normalised(where.length > 0 ? `${call.name} ${where.join(' ')}` : call.name);
 }
 
-/** Without what differs from run to run: process numbers, machine ids, unique names, points in time. */
+/** Removes what differs between runs: process numbers, machine ids, unique names, points in time. */
 function normalised(text: string): string {
   return text
     .replace(/[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f-]{22}/g, 'UUID')

@@ -10,7 +10,7 @@ export interface Choice {
   readonly runtime: Runtime;
   readonly database: SweptDatabase;
   readonly modes: readonly Mode[];
-  /** How much of a subject; undefined leaves it out. */
+  /** The extent of the sweep for a subject. Undefined skips the subject. */
   readonly extentOf: (subject: Subject) => Extent | undefined;
   /** Tests the points that variants of an agent have in common only once. */
   readonly once: boolean;

@@ -18,7 +18,7 @@ export class SecondNode extends FirstNode {
     return false;
   }
 
-  /** Without the shared data: the management node works on it by now. */
+  /** Omits the shared data, which the running management node keeps changing. */
   override snapshot(): Promise<string> {
     return this.nodeSnapshot();
   }

@@ -130,7 +130,7 @@ export class SetupSweep {
     return [...lacking, ...is.filter((line) => !should.includes(line)).map((line) => `has: ${line}`)];
   }
 
-  /** Throws when the node is not what it was. */
+  /** Throws if the node differs from its initial state. */
   async #restore(): Promise<void> {
     await this.target.restore();
     const left = await this.#differences(this.#before);

@@ -23,14 +23,14 @@ const halfWay = at(
       /process killed right after .*, systemctl start .*xcatha-tftp/,
       // All data is in its place, without a manifest yet.
       / before .* rmdir \S+\/incoming$/,
-      // An agent is at work on the paths, and nobody waits for it.
+      // An agent is still attaching the paths after the set-up has died.
       /process killed right after .*, xcat-shareddata start$/,
     ]
       .map(({ source }) => source)
       .join('|'),
   ),
 );
-/** The node's ban is lifted, and the journal does not know. */
+/** The node's ban is lifted, but the journal has not recorded that. */
 const justRegistered = at(/process killed right after .*, cibadmin --patch/);
 /** The files of the backup are in place, and the run's own xcatd works on them. */
 const onTrial = at(/process killed right after .*, systemctl start .*xcatd/);

@@ -15,10 +15,10 @@ export type Injection =
   /** The command that is started there does nothing and fails. */
   | { readonly how: 'command'; readonly point: Point };
 
-/** Who is killed: the process group, as the cluster does it, or one process alone, so that its children run on. */
+/** What is killed: the process group, as by the cluster, or a single process, whose children keep running. */
 export type Victim = 'group' | 'process';
 
-/** What is done at the points: the action is killed there, or what it does there fails. */
+/** The kind of fault: the action is killed at the point, or the call there fails. */
 export type Mode = 'kill' | 'fail';
 export const modes: readonly Mode[] = ['kill', 'fail'];
 
@@ -30,7 +30,7 @@ export interface Extent {
   readonly atMost?: number;
   /** Further injections by name, for past regressions. */
   readonly also?: RegExp;
-  /** Of an agent: this action alone. */
+  /** For an agent, sweeps only this action. */
   readonly only?: 'start' | 'stop';
   /** Only injections with a matching name. */
   readonly matching?: RegExp;
@@ -40,7 +40,7 @@ export interface Extent {
   readonly restartEvery: number;
 }
 
-/** Every point, in every way, and the whole sequence after it. */
+/** Every fault at every point, each followed by the full stop, start and monitor. */
 export const whole: Extent = { points: 'all', restartEvery: 1 };
 
 /** Commands that are faster than this (ms) are not killed halfway. */
@@ -74,7 +74,7 @@ export function injectionsAt(
   return ways.flat().filter((injection) => few.includes(injection) || also?.test(injectionName(injection)));
 }
 
-/** Each change of the set-up's journal is a point of its own: it says how far the set-up is. */
+/** Each write of the set-up's journal is a separate point, because each records different progress. */
 const milestone = /^rename .*\/journal\.json$/;
 
 function distinct(points: readonly Point[]): Point[] {
@@ -87,7 +87,7 @@ export function pointName({ syscall, name }: Point): string {
   return `${syscall} ${name}`;
 }
 
-/** Killed before each change; and before, right after and in the middle of each command. In turn as a group and alone. */
+/** Kills before each change, and before, during and after each command. Alternates between the process group and one process. */
 function kills(point: Point, index: number): Injection[] {
   const { kind, command, name } = point;
   if (kind === 'sync' || name.endsWith(logFile)) return [];
@@ -112,7 +112,7 @@ function failures(point: Point): Injection[] {
   return command.byName ? [{ how: 'command', point }, spawnFailure] : [spawnFailure];
 }
 
-/** What a full or a broken disk answers to such a call. */
+/** The errno that a full or broken disk returns for such a call. */
 function errorOf({ syscall }: Point): string {
   return /^(open|openat|creat|write|pwrite64|writev|mkdir|mkdirat|symlink|symlinkat)$/.test(syscall) ? 'ENOSPC' : 'EIO';
 }

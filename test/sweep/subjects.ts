@@ -19,7 +19,7 @@ export interface Subject {
   readonly timeoutMs: Readonly<Record<SweptAction, number>>;
   /** The group members that it depends on, in order. */
   readonly below: readonly Subject[];
-  /** The database runs while it runs, and writes to the shared directory. */
+  /** Whether the database runs, and writes to the shared directory, while this agent is started. */
   readonly withDatabase: boolean;
 }
 

@@ -30,7 +30,7 @@ export type Verdict = Pick<Result, 'reached' | 'absent' | 'complaints' | 'answer
 export const absentCall: Verdict = { reached: false, absent: true, complaints: [], answer: undefined };
 
 const actions = ['start', 'stop'] as const;
-/** How long what an action left running may take to end, ms. */
+/** The timeout for an action's background processes to exit (ms). */
 const settleMs = 8000;
 
 /** Injects a fault at each point of an agent's start and stop. The cluster's recovery (stop, start, monitor) must then succeed. */
@@ -126,7 +126,7 @@ export class Sweep {
     return complaints;
   }
 
-  /** What differs from the stopped node before, once all that runs on in the background has ended. */
+  /** The differences from the snapshot of the stopped node, once all background processes have exited. */
   async #remains(): Promise<string[]> {
     let remains: string[] = [];
     const none = async () => {
@@ -148,7 +148,7 @@ export class Sweep {
     this.#before = await settledSnapshot(this.agents, this.#database, settleMs);
   }
 
-  /** Brings the node to where the action begins. */
+  /** Puts the node into the action's initial state. */
   async #ready(action: SweptAction): Promise<void> {
     if (this.#running === (action === 'stop')) return;
     await this.#must(action === 'start' ? 'stop' : 'start');

@@ -11,7 +11,7 @@ import { parseTrace } from './trace';
 /** The result of a run with an injected fault. */
 export interface InjectedRun {
   readonly reached: boolean;
-  /** What it answered; undefined when it was killed. */
+  /** The command's result. Undefined if it was killed. */
   readonly outcome: Outcome | undefined;
 }
 

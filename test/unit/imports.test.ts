@@ -52,7 +52,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 /** Programs are started in lib/host alone; only the log has its own `logger`, so that lib/ocf needs nothing of ours. */
 const mayStartPrograms = ['lib/host', 'lib/ocf/log.ts'];
 
-/** What is cheap enough to be loaded by every monitor, whether it uses it or not. */
+/** The modules that are cheap enough for every monitor to load, even if it does not use them. */
 const cheapToLoad = ['node:fs', 'node:os', 'node:path'];
 
 const shipped = ['xcatha.ts', ...filesBelow('agents'), ...filesBelow('lib')];

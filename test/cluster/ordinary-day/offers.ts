@@ -8,7 +8,7 @@ export const offers = ['xcat', 'dns', 'own zone', 'dhcp', 'own host', 'http', 't
 
 export type Offer = (typeof offers)[number];
 
-/** Which of `asked` the management node, which is `node` and has `address`, does not serve now. */
+/** Returns those of `asked` that the management node does not serve now. It runs on `node`, at `address`. */
 export async function missingOffers(
   site: Site,
   node: LabNode,

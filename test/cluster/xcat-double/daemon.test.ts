@@ -141,7 +141,7 @@ test('a command keeps running if its client is killed, and ends if its client is
 });
 
 test('xcatd runs site.xcatmaxconnections + 1 requests at once, and the rest wait', async (t) => {
-  // A BMC is given up after 7 s then, not after 14.
+  // This shortens the timeout of a BMC query from 14 s to 7 s.
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0.5\n');
   await xcat(node, ['mkdef', '-t', 'node', 'cn[1-6]', 'groups=all', 'mgt=ipmi', 'bmc=10.88.0.61']);
   await xcat(node, ['chdef', '-t', 'site', 'xcatmaxconnections=3']);
@@ -201,7 +201,7 @@ async function cpuOf(title: string): Promise<number> {
   return Number(top.trim().split('\n').at(-1)?.trim().split(/\s+/)[8]);
 }
 
-/** xCAT's ports that somebody listens on, as protocol and place. */
+/** xCAT's listening ports, each with its protocol and address. */
 async function ports(): Promise<string[]> {
   const listening = await node.run(['ss', '-H', '-l', '-t', '-u', '-n', '-4']);
   const places = listening

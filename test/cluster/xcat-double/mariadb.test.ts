@@ -7,7 +7,7 @@ import { onMariadb, setUp } from './recorded-mariadb';
 import { recordedPassword } from './recorded-postgresql';
 import { bringUpRecordedNode, replay, xcat } from './support';
 
-// The double moves to MariaDB and lives on it as the real xCAT was recorded to (recordings 40 to 42; where nothing was
+// The stand-in migrates to MariaDB and then behaves like the real xCAT (recordings 40 to 42; where nothing was
 // recorded, as on PostgreSQL). One node for the whole file: each test goes on where the one before it ended.
 setFileTimeout(1_800_000);
 let lab: Lab;

@@ -6,7 +6,7 @@ import { bypassWithout, chtabWithout, denied, postgresqlRefuses } from './record
 import { asShipped, dumps, onPostgresql, recordedPassword, widened } from './recorded-postgresql';
 import { bringUpRecordedNode, replay } from './support';
 
-// The double moves to PostgreSQL and lives on it as the real xCAT was recorded to (recordings 20 to 28, 78). One node for the
+// The stand-in migrates to PostgreSQL and then behaves like the real xCAT (recordings 20 to 28, 78). One node for the
 // whole file: each test goes on where the one before it ended.
 setFileTimeout(1_800_000);
 let lab: Lab;

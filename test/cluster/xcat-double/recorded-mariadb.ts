@@ -49,7 +49,7 @@ const lsxcatd = [
 
 const accounts = "select concat(user, '@', host) from mysql.user where user in ('xcatadmin', 'root') order by 1";
 
-/** What it has left, and xCAT on it. MariaDB gives the rows in the order of their keys. */
+/** The state after mysqlsetup, and xCAT's output on that database. MariaDB returns rows in key order. */
 export const onMariadb: readonly Recorded[] = [
   quiet('lsxcatd -d', ...lsxcatd),
   quiet('lsxcatd -a', 'Version 2.19.0 (git commit <commit>)', 'This is a Management Node', ...lsxcatd),

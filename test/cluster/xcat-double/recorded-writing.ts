@@ -6,7 +6,7 @@ const newNetwork = 'mkdef -t network -o ha_net net=10.99.0.0 mask=255.255.255.0'
 const attributesOfCn1 =
   'groups=all,compute ip=10.88.0.11 mac=52:54:00:00:00:11 netboot=xnba arch=x86_64 mgt=ipmi bmc=10.88.0.61 cons=ipmi';
 
-/** Writing, and what is found afterwards (recordings 11-*), in the recorded order. */
+/** Commands that write, and their effects (recordings 11-*), in the recorded order. */
 export const writing: readonly Recorded[] = [
   quiet('chdef -t site master=10.88.0.100 nameservers=10.88.0.100', modified),
   quiet(

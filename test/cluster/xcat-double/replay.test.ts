@@ -6,7 +6,7 @@ import { bypassing, services } from './recorded-services';
 import { writing } from './recorded-writing';
 import { bringUpRecordedNode, replay, xcat } from './support';
 
-// The double answers as the real xCAT was recorded to. One node for the whole file: each test goes on where the one before
+// The stand-in gives the recorded answers of the real xCAT. One node for the whole file: each test goes on where the one before
 // it ended, in the order of the recording.
 setFileTimeout(1_800_000);
 let lab: Lab;

@@ -78,7 +78,7 @@ test('makeconservercf: the unit conserver serves the consoles of /etc/conserver.
 });
 
 test('makeconservercf is refused while goconserver runs, and starts conserver once it is stopped', async (t) => {
-  // No goconserver is packaged: what makeconservercf looks for is its program and its unit.
+  // goconserver is not packaged, and makeconservercf looks only for its program and its unit.
   await node.writeFile('/usr/bin/goconserver', '#!/bin/sh\nexec sleep infinity\n', 0o755);
   const unit = '[Service]\nExecStart=/usr/bin/goconserver\n[Install]\nWantedBy=multi-user.target\n';
   await node.writeFile('/etc/systemd/system/goconserver.service', unit);

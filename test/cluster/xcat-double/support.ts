@@ -34,7 +34,7 @@ export async function bringUpRecordedNode(
   return { lab, node };
 }
 
-/** Runs a command in the node as a login would find it. */
+/** Runs a command on the node with the environment of a login. */
 export function xcat(
   node: LabNode,
   argv: readonly string[],

@@ -51,7 +51,7 @@ async function wrongPassword(t: Test, agents: AgentNode, server: ServerUnderTest
   t.notMatch(refused.stderr, secret, 'the password is not printed');
   await agents.node.writeFile('/etc/xcat/cfgloc', cfgloc, 0o600);
   succeeds(t, await call(agents, server, 'start'), 'with the right one');
-  // Changed while it runs: neither a restart nor the other node would be let in.
+  // The password changes while xcatd runs, so a restarted xcatd could not log in on either node.
   await agents.node.writeFile('/etc/xcat/cfgloc', wrong, 0o600);
   const degraded = await monitor(agents, server, 10);
   fault(t, degraded, { ...situation, action: 'monitor 10', code: 190, id: 'db-access' });

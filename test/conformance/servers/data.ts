@@ -117,7 +117,7 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   const children = (await stuckProcesses(node)).filter((line) => !line.includes(server.program));
   t.ok(children.length <= 1, `at most one child is left behind: ${children.join('; ')}`);
   const stopped = await call(agents, server, 'stop', 120_000);
-  // One of its threads may be waiting for an answer that does not come: then nothing ends it, and the cluster fences the node.
+  // A thread of the server may be blocked on the storage. It then cannot be killed, and the cluster fences the node.
   const caught = !idleSettings && stopped.code !== 0;
   if (caught) ends(t, stopped, 1, 'unit-stop', 'stop');
   else if (!idleSettings) succeeds(t, stopped, 'stop');

@@ -4,7 +4,7 @@ import { type AgentNode, ends, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { attach, call, faulty, isGone, mainPid, monitor, type ServerCases, type ServerUnderTest, vip } from './stage';
 
-/** A server from start to stop, and what ends it otherwise. */
+/** A database server's start and stop, and the faults that end it. */
 export const life: ServerCases = {
   'start and stop are idempotent': startAndStop,
   'a killed server fails the monitor and recovers at the next start': killedServer,
@@ -67,7 +67,7 @@ async function suspendedServer(t: Test, agents: AgentNode, server: ServerUnderTe
   const hung = { ...suspended, code: 1, id: 'db-hung' } as const;
   fault(t, await monitor(agents, server), { ...hung, action: 'monitor' });
   fault(t, await monitor(agents, server, 10), { ...hung, action: 'monitor 10' });
-  // A start ends the one that hangs and starts another.
+  // A start kills the hung server and starts a new one.
   fault(t, await call(agents, server, 'start', 40_000), { ...suspended, action: 'start', code: 0 });
   await agents.node.run(['pkill', '-STOP', '-x', server.program]);
   fault(t, await call(agents, server, 'stop', 30_000), { ...suspended, action: 'stop', code: 0 });

@@ -2,7 +2,7 @@ import type { Test } from 'tap';
 import { type AgentNode, ends, type Outcome, succeeds } from '../agent-node';
 import { mountData, mounted } from '../shareddata/stage';
 
-/** What the cases need to know of a database server on Debian. */
+/** The description of a database server on Debian, for the test cases. */
 export interface ServerUnderTest {
   readonly engine: 'postgresql' | 'mariadb';
   /** The product's name. */
@@ -19,7 +19,7 @@ export interface ServerUnderTest {
   readonly vital: { readonly file: string; readonly words: RegExp };
   /** The command that runs SQL as the superuser. */
   sql(text: string, database?: string): string[];
-  /** SQL that allows very few connections, and takes that back; it may need a restart. */
+  /** SQL that lowers the connection limit, and SQL that resets it. Both may need a restart. */
   readonly fewConnections: readonly string[];
   readonly manyConnections: readonly string[];
   readonly needsRestart: boolean;
@@ -55,7 +55,7 @@ export function monitor(agents: AgentNode, server: ServerUnderTest, depth = 0): 
   return agents.monitor(agent, { database: server.engine, statement_timeout: '3s' }, depth);
 }
 
-/** What is common to the faults of one situation with this server. */
+/** The fields that all fault records of one situation share for this server. */
 export function faulty(server: ServerUnderTest, situation: string) {
   return { agent: `${agent} on ${server.name}`, situation };
 }

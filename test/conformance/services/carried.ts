@@ -13,7 +13,7 @@ export const carried: Cases = {
 };
 
 const luggage = `${sharedDirectory}/.xcatha/luggage`;
-/** What of the services has to do with names. */
+/** Parameters that select only xcatd and DNS. */
 const dns = { services: 'xcatd,named', regenerate: 'always' };
 const printer = '10.88.0.77 printer printer.xl.test # room 3';
 
@@ -103,7 +103,7 @@ async function laterConsole(t: Test, agents: AgentNode): Promise<void> {
 async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const key = () => node.readFile('/root/.ssh/id_rsa');
-  // Here xCAT was configured, so this node's key is the one that compute nodes let in.
+  // xCAT was configured on this node, so compute nodes accept its key.
   const before = await keysSnapshot(node);
   succeeds(t, await act(agents, 'start'));
   t.equal(await keysSnapshot(node), before, 'an authorized key is not changed');

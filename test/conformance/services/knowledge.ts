@@ -27,7 +27,7 @@ async function powerCut(t: Test, agents: AgentNode): Promise<void> {
   await xcat(node, 'makedhcp', 'cn7');
   await agents.losePower();
   t.notMatch(await node.readFile('/etc/hosts'), 'cn7', 'this host has its own names back');
-  // On the other host the account of the name server has another number.
+  // On the other host, the name server's account has another uid.
   const before = (await node.run(['id', '-u', 'bind'])).trim();
   await node.run(['sed', '-i', `s/^bind:x:${before}:/bind:x:777:/`, '/etc/passwd']);
   await startBelow(t, agents);

@@ -147,7 +147,7 @@ async function unwillingServices(t: Test, agents: AgentNode): Promise<void> {
   await startBelow(t, agents);
 }
 
-/** As of a start that was killed: its command runs on in xcatd, and restarts the service at its end. */
+/** Simulates a killed start, whose xCAT command keeps running in xcatd and finally restarts the service. */
 async function startedMeanwhile(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   succeeds(t, await act(agents, 'start'), 'start, with all made anew');

@@ -3,7 +3,7 @@ import { type AgentNode, ends, succeeds } from '../agent-node';
 import { fault } from '../faults';
 import { act, agent, type Cases, never, running, startBelow, stopBelow, xcat } from './stage';
 
-/** Whose data a daemon works on, and who restarts it. */
+/** Daemons that run on the wrong data, and restarts from outside the cluster. */
 export const ownership: Cases = {
   'daemons that were started on local data are restarted': startedBefore,
   'the deep monitor fails if xcatd has other tables open than those in /etc/xcat': otherTables,
@@ -66,7 +66,7 @@ async function otherTables(t: Test, agents: AgentNode): Promise<void> {
 async function restartedByHand(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   succeeds(t, await act(agents, 'start'));
-  // The delays aim at the stop and at the start of xcatd. The monitor must pass wherever it falls.
+  // The delays make the monitor coincide with the stop or the start of xcatd. It must pass in every case.
   for (const [depth, afterMs] of [
     [0, 100],
     [10, 2500],

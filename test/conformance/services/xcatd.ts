@@ -133,7 +133,7 @@ async function free({ node }: AgentNode, port: string): Promise<void> {
 
 async function certificates(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
-  // The other node's own: each was configured with an authority of its own.
+  // Use mn2's credentials: each node was configured with its own certificate authority.
   const foreign = '/root/.xcat-of-mn2';
   const others = join(agents.lab.node('mn2').root, 'root');
   const there = ['.xcat.xcatha-local', '.xcat'].map((name) => join(others, name)).find((path) => existsSync(path));

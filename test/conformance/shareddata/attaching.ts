@@ -16,7 +16,7 @@ import {
   ways,
 } from './stage';
 
-// The paths are attached and detached: both ways, all or none, and never to data that is not ours.
+// Attaching and detaching the paths: in both modes, all or none, and never to another data set.
 
 export async function startAndStop(t: Test, { agents, node }: Scene): Promise<void> {
   ends(t, await agents.call(agent, 'monitor', data), 7, undefined, 'probe');
@@ -72,7 +72,7 @@ export async function chosenPaths(t: Test, { agents, node }: Scene): Promise<voi
   await node.run(['rm', '-rf', '/srv/xcat', '/srv/own', `${mounted}/srv`]);
 }
 
-/** Two sets on one node, each attached by a resource of its own. */
+/** Two data sets on one node, each attached by its own resource. */
 export async function twoSets(t: Test, { agents, node }: Scene): Promise<void> {
   await node.run(['mkdir', '-p', '/srv/more/.xcatha', '/srv/more/srv/extra']);
   await node.run(['cp', `${mounted}/.xcatha/manifest.json`, '/srv/more/.xcatha']);
@@ -117,7 +117,7 @@ export async function twoSets(t: Test, { agents, node }: Scene): Promise<void> {
 }
 
 export async function allOrNone(t: Test, { agents, node }: Scene): Promise<void> {
-  // No directory can be made there, and it is the last one.
+  // The last path is one at which no directory can be created.
   await node.run(['mkdir', '-p', `${mounted}/proc/xcat`]);
   const before = await localSnapshot(node);
   for (const attach of ways) {

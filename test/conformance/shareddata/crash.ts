@@ -2,7 +2,7 @@ import type { Test } from 'tap';
 import { ends, succeeds } from '../agent-node';
 import { agent, data, mountData, mounted, type Scene, ways } from './stage';
 
-// The node, or the agent, dies in the middle.
+// The node or the agent dies during an action.
 
 export async function powerCut(t: Test, { agents, node }: Scene): Promise<void> {
   for (const attach of ways) {
@@ -25,7 +25,7 @@ export async function powerCut(t: Test, { agents, node }: Scene): Promise<void> 
   }
 }
 
-/** At any moment, whatever it does; sweep/bounded.test.ts kills at the steps themselves. */
+/** Kills at arbitrary times. sweep/bounded.test.ts kills at specific steps. */
 export async function killed(t: Test, { agents, runtime }: Scene): Promise<void> {
   const pace = runtime === 'bun' ? 1 : 5; // Node takes so much longer for the same
   for (const attach of ways) {

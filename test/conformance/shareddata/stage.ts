@@ -22,7 +22,7 @@ export interface Scene {
 export async function mountData(node: LabNode): Promise<void> {
   await node.run(['mkdir', '-p', mounted]);
   await node.run(['mount', '--bind', sharedDirectory, mounted]);
-  // Else what is mounted there would appear at the shared directory too.
+  // Otherwise mounts below the attached paths would propagate to the shared directory.
   await node.run(['mount', '--make-private', mounted]);
 }
 

@@ -7,7 +7,7 @@ const own: OwnNames = {
   addresses: new Set(['127.0.0.1', '10.0.0.1', '10.0.0.100']),
   names: new Set(['mn1', 'mn1.cluster', 'xcatmn', 'xcatmn.cluster']),
 };
-/** The same for the other node. */
+/** The other node's own names. */
 const others: OwnNames = {
   addresses: new Set(['127.0.0.1', '10.0.0.2', '10.0.0.100']),
   names: new Set(['mn2', 'mn2.cluster', 'xcatmn', 'xcatmn.cluster']),

@@ -1,13 +1,13 @@
 import type { Database } from '../database/database';
 import type { Output } from '../protocol/output';
 
-/** What a command has to work with while xcatd (or a bypassing client) runs it. */
+/** The context in which xcatd, or a client with XCATBYPASS, runs a command. */
 export interface Context {
   readonly args: readonly string[];
   readonly input: string | undefined;
   readonly database: Database;
   readonly output: Output;
-  /** True when no xcatd is between: the client runs the command itself. */
+  /** Whether the client runs the command itself, without xcatd. */
   readonly bypass: boolean;
 }
 

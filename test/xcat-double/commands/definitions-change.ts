@@ -5,7 +5,7 @@ import type { Attributes, ObjectType } from './objects';
 
 const failure = 'One or more errors occured when attempting to create or modify xCAT object definitions.';
 
-/** `mkdef`: makes objects that are not there yet (or, with -f, anew). */
+/** `mkdef`: creates objects. With -f it replaces existing ones. */
 export async function makeDefinition(context: Context): Promise<void> {
   await pause(100);
   const { database, output } = context;
@@ -29,7 +29,7 @@ export async function makeDefinition(context: Context): Promise<void> {
   if (written > 0) output.data(`${written} object definitions have been created or modified.`);
 }
 
-/** `chdef`: changes objects, and makes those that are not there. */
+/** `chdef`: changes objects, and creates missing ones. */
 export async function changeDefinition(context: Context): Promise<void> {
   await pause(100);
   const { database, output } = context;
@@ -58,7 +58,7 @@ function isComplete({ output }: Context, { type, objects, attributes }: Definiti
   return output.code === 0;
 }
 
-/** With -p values are added to the comma-separated ones that are there, with -m they are taken out. */
+/** -p adds values to a comma-separated list, and -m removes them. */
 async function combined(
   { database }: Context,
   { attributes, flags }: DefinitionArguments,

@@ -27,7 +27,7 @@ export interface DefinitionArguments {
 
 const optionsWithValue = new Set(['t', 'o', 'i', 'w']);
 
-/** Takes a *def command line apart. Throws for a type that xCAT does not have. */
+/** Parses a *def command line. Throws for a type that xCAT does not have. */
 export function parseDefinitionArguments(args: readonly string[]): DefinitionArguments {
   const flags = new Set<string>();
   const names: string[] = [];

@@ -13,9 +13,9 @@ import { attributeReader, serverAddress } from './boot-attributes';
 import type { Context } from './command';
 import { expandNoderange, InvalidNoderange } from './noderange';
 
-/** How long the real one is busy besides talking to the server about hosts (ms). */
+/** The run time of the real command, apart from sending hosts to the server (ms). */
 const REST_OF_HOSTS = 1000;
-/** And with each host (ms). */
+/** The additional time per host (ms). */
 const PER_HOST = 3;
 
 /**

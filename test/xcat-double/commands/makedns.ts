@@ -12,10 +12,10 @@ import { delay, pause, work } from '../system/pause';
 import type { Context } from './command';
 import { expandNoderange, InvalidNoderange } from './noderange';
 
-/** How long the real one is busy after named has started: with a new configuration, and without (ms). */
+/** The run time of the real command after named has started, with and without a new configuration (ms). */
 const AFTER_NEW_CONFIGURATION = 2800;
 const AFTER_RESTART = 1900;
-/** And with each host, before it has handed on the last one (ms). */
+/** The additional time per host, until the last update has been sent (ms). */
 const PER_HOST = 2;
 
 /**

@@ -7,7 +7,7 @@ import { work } from '../system/pause';
 import type { Context } from './command';
 import { expandNoderange, InvalidNoderange } from './noderange';
 
-/** How long the real one is busy with each node (ms). */
+/** The run time of the real command per node (ms). */
 const PER_NODE = 1.9;
 
 type Named = Omit<Interface, 'domain'>;

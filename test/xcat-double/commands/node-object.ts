@@ -95,7 +95,7 @@ async function readTables(database: Database): Promise<Map<string, Map<string, R
 }
 
 function byTable(attributes: Attributes): Map<string, Record<string, string>> {
-  // nodelist always: it is what makes the node exist.
+  // Always write nodelist, because that row defines the node.
   const columns = new Map<string, Record<string, string>>([['nodelist', {}]]);
   for (const [attribute, value] of attributes) {
     const [table, column] = places[attribute] ?? [];

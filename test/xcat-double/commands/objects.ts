@@ -9,9 +9,9 @@ export interface ObjectType {
   readonly name: string;
   /** The names of all objects of this kind. */
   names(database: Database): Promise<string[]>;
-  /** What an object is made of; undefined when there is none of that name. */
+  /** An object's attributes. Undefined if it does not exist. */
   read(database: Database, name: string): Promise<Attributes | undefined>;
-  /** Sets attributes; an empty value takes one away. Makes the object when it is not there. */
+  /** Sets attributes, and deletes those with an empty value. Creates the object if it is missing. */
   write(database: Database, name: string, attributes: Attributes): Promise<void>;
   remove(database: Database, name: string): Promise<void>;
   /** False for attributes that this kind of object does not have. */

@@ -2,7 +2,7 @@ import { pause } from '../system/pause';
 import type { Context } from './command';
 import { expandNoderange, InvalidNoderange } from './noderange';
 
-/** How long the real one asks a BMC that does not answer: five times, with longer and longer waits (ms). */
+/** How long the real command waits for a silent BMC, over five attempts with growing timeouts (ms). */
 const BMC_LIMIT = 13_700;
 
 /** `rpower noderange stat`, and the BMC query with which a console starts. No BMC answers, so the request runs until its timeout. */

@@ -42,7 +42,7 @@ export function endWithParent(): void {
   process.stdin.resume();
 }
 
-/** Lets /proc/PID/comm tell the title too, in the 15 characters it has. */
+/** Also sets the title in /proc/PID/comm, which holds 15 characters. */
 export function nameProcess(title: string): void {
   writeFileSync('/proc/self/comm', title.slice(0, 15));
 }

@@ -10,7 +10,7 @@ export interface Question {
   readonly args: readonly unknown[];
 }
 
-/** The worker's answer, as one line of JSON: what the call returned, or what it threw. */
+/** The worker's answer, as one line of JSON: the call's result or its error. */
 export interface Reply {
   readonly result?: unknown;
   readonly error?: string;

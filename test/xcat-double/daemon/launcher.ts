@@ -41,7 +41,7 @@ async function prepareDatabase(): Promise<number> {
     database = openDatabase();
     await waitForDatabase(database);
     const port = await readPort(database);
-    // Looking into an empty directory leaves these two tables behind, with the real one too.
+    // Like the real daemon, creates these two tables in an empty directory.
     await database.rows('nodelist').catch(complain);
     if (port === undefined) {
       console.error('ERROR: Need xcatdport defined in site table, try chtab key=xcatdport site.value=3001');

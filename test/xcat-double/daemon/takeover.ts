@@ -4,7 +4,7 @@ import { delay } from '../system/pause';
 import { titles } from './titles';
 
 const RUNTIME_DIRECTORY = '/run/xcat';
-/** Names the daemon that holds the port, so that a newer one can ask it to go. */
+/** Records which daemon holds the port, so that a newer one can ask it to exit. */
 const PID_FILE = `${RUNTIME_DIRECTORY}/mainservice.pid`;
 /** How often the port is tried, and how long an older daemon is waited for, with the pauses between (ms). */
 const ATTEMPTS = 3;

@@ -15,7 +15,7 @@ const COMMAND_LOG = '/var/log/xcat/commands.log';
 export async function runUdpListener(): Promise<void> {
   endWithParent();
   const worker = await startWorker(titles.discovery);
-  // Seen on the real one: the dead worker's pipe is readable for ever, and nobody takes it out of the loop.
+  // As in the real daemon, the dead worker's pipe stays readable and is never removed from the select loop.
   worker.on('exit', spin);
   const socket = createSocket('udp4');
   socket.on('message', () => undefined);

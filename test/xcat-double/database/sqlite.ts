@@ -14,7 +14,7 @@ export class SqliteDatabase implements Database {
 
   constructor(private readonly directory: string) {}
 
-  /** Read anew: a daemon that works on files names the server of a cfgloc that has come since it started. */
+  /** Reread cfgloc: a daemon on SQLite reports the server of a cfgloc that was created after its start. */
   async describe(): Promise<readonly string[]> {
     return describeLocation(readDatabaseLocation());
   }

@@ -63,7 +63,7 @@ export class Statements {
     return { text: `DELETE FROM ${this.#table}`, values: [] };
   }
 
-  /** A value that is empty is stored as none; a key is always there. */
+  /** An empty value is stored as NULL, except in a key column. */
   #stored(row: Row): (string | null)[] {
     return Object.entries(row).map(([name, value]) =>
       value === '' && !this.#definition.keys.includes(name) ? null : value,

@@ -90,7 +90,7 @@ async function setUp(hostFile: string | undefined, talk: Talk): Promise<void> {
   await statements('Failed creating database', [
     `CREATE DATABASE ${databaseName}`,
     `ALTER DATABASE ${databaseName} DEFAULT CHARACTER SET latin1`,
-    // The account for every other host may log in, and no more.
+    // The account for all other hosts may log in, but has no privileges.
     `CREATE USER ${user} IDENTIFIED BY '${password}'`,
     ...[master, 'localhost'].map((host) => grant(user, host, password)),
     grant('root', master, rootPassword),

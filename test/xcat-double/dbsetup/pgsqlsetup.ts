@@ -29,11 +29,11 @@ const databaseName = 'xcatdb';
 const user = 'xcatadm';
 
 interface Wishes {
-  /** Addresses that are let in, beside that of the management node. */
+  /** The client addresses to allow, in addition to the management node's. */
   readonly access: readonly string[];
   /** Addresses that are listened on, beside localhost and that of the management node. */
   readonly listen: readonly string[];
-  /** Only the database is set up: nothing moves into it. */
+  /** Sets up the database without migrating the tables. */
   readonly databaseOnly: boolean;
   readonly known: KnownVersions;
 }

@@ -53,7 +53,7 @@ export function listenOn({ configuration }: PostgresqlPlaces, addresses: readonl
   return true;
 }
 
-/** Gives all that is in the data directory to the server. */
+/** Makes the server's account the owner of the data directory and its contents. */
 export async function giveToServer({ data }: PostgresqlPlaces, talk: Talk): Promise<void> {
   talk.runs(`chown postgres ${data}/*`);
   talk.runs(`chgrp postgres ${data}/* `);

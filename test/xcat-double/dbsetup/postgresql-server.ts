@@ -11,7 +11,7 @@ const START_LIMIT = 30_000;
 const CREATE_TRIES = 6;
 const CREATE_INTERVAL = 5000;
 
-/** Makes a new cluster; where there is one already its program says so, and that is all that happens. */
+/** Creates a database cluster. If one exists, only prints the tool's message. */
 export async function initializeCluster({ programs, data }: PostgresqlPlaces): Promise<void> {
   await inheritRun('su', ['-', 'postgres', '-c', `${programs}/initdb -D ${data}  2>&1`]);
 }
@@ -35,7 +35,7 @@ export async function startServer(how: 'start' | 'restart', talk: Talk): Promise
   }
 }
 
-/** Makes the database; one that is there already is said to be, and kept. Throws SetupFailure without a server. */
+/** Creates the database. An existing one is reported and kept. Throws SetupFailure without a server. */
 export async function createDatabase({ programs }: PostgresqlPlaces, name: string): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     const { stdout } = await run('su', ['-', 'postgres', '-c', `${programs}/createdb  ${name}  2>&1`]);

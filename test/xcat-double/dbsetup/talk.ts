@@ -1,7 +1,7 @@
 import { terminal } from '../protocol/output';
 import { shortHostname } from '../system/addresses';
 
-/** What pgsqlsetup and mysqlsetup say while they work. */
+/** The progress output of pgsqlsetup and mysqlsetup. */
 export class Talk {
   constructor(private readonly verbose: boolean) {}
 
@@ -24,7 +24,7 @@ export class Talk {
   }
 }
 
-/** Ends a set-up: what is done so far stays. The message is for stderr; the exit code is 1. */
+/** Aborts a set-up without undoing anything. The message is for stderr; the exit code is 1. */
 export class SetupFailure extends Error {}
 
 /** Runs a set-up to its exit code. */

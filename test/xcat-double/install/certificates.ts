@@ -28,7 +28,7 @@ export class CertificateAuthority {
     this.#keyFile = join(directory, 'private', 'ca-key.pem');
   }
 
-  /** Makes key and certificate, in place of all that the directory holds. */
+  /** Replaces the directory's contents with a new key and certificate. */
   async create(): Promise<void> {
     await makeAnew(this.directory);
     mkdirSync(join(this.#keyFile, '..'), { mode: 0o700 });

@@ -17,7 +17,7 @@ export async function makeHostKeys(): Promise<void> {
   }
 }
 
-/** Root's own key, and its public half as the key that nodes let in. */
+/** Creates root's key, and publishes its public half as the nodes' authorized key. */
 export async function makeRootKey(): Promise<void> {
   mkdirSync('/root/.ssh', { recursive: true, mode: 0o700 });
   const file = '/root/.ssh/id_rsa';

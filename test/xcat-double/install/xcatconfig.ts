@@ -10,7 +10,7 @@ import { fillFirstTables, type InstallationFacts } from './first-tables';
 import { makeHostKeys, makeRootKey } from './ssh-keys';
 
 const APACHE_CONFIGURATION = '/etc/apache2/conf-enabled';
-/** The one that runs the others, and those that a fresh postscripts table names. */
+/** The postscript that runs the others, and those that a new postscripts table names. */
 const POSTSCRIPTS = ['xcatdsklspost', 'syslog', 'remoteshell', 'syncfiles', 'otherpkgs', 'servicenode'];
 
 const usage = `xCAT double: stands in for xCAT in tests.
@@ -49,7 +49,7 @@ configuration file, and restart the selected DHCP service.`);
   return 0;
 }
 
-/** Starts xcatd also where it was stopped, and leaves it to start at boot or not. */
+/** Starts xcatd even if it was stopped, and does not change whether it starts at boot. */
 async function update(): Promise<number> {
   await makeCredentials(false);
   await systemctl('restart', 'xcatd');

@@ -6,7 +6,7 @@ import { credentialDirectory, readClientCredentials } from './credentials';
 import { ABORT, decodeAnswer, END_OF_ANSWER, encodeRequest, type Request } from './message';
 import { printAnswer, terminal, type Writer } from './output';
 
-/** Where Perl's client says it is when a connection fails. */
+/** The source location that the Perl client prints when a connection fails. */
 const CONNECT_LINE = 'at /opt/xcat/lib/perl/xCAT/Client.pm line 248.';
 const TLS_LINE = 'at /opt/xcat/lib/perl/xCAT/Client.pm line 282.';
 

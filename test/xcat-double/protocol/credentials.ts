@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** What a client shows to xcatd and checks xcatd by. */
+/** A client's own certificate, and the CA with which it verifies xcatd. */
 export interface ClientCredentials {
   /** Certificate and key of the caller, in one PEM file. */
   readonly credential: string;

@@ -35,7 +35,7 @@ export function encodeRequest(request: Request): string {
   return `<xcatrequest>${element('command', request.command)}${args}${input}${END_OF_REQUEST}\n`;
 }
 
-/** Reads a request. Throws on anything that is none. */
+/** Parses a request. Throws if the text is not one. */
 export function decodeRequest(xml: string): Request {
   const fields = parse(xml, 'xcatrequest');
   const [command] = fields.command ?? [];

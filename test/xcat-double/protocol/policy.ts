@@ -1,6 +1,6 @@
 import type { Database, Row } from '../database/database';
 
-/** Who asks, as xcatd sees it. */
+/** The caller's identity, as xcatd sees it. */
 export interface Caller {
   /** The common name of the client's certificate; undefined without one. */
   readonly name: string | undefined;

@@ -114,7 +114,7 @@ function zoneFile({ server, serverAddress }: DnsSetup, zone: Zone): string {
 
 function writeForBind(file: string, text: string, directory: string): void {
   writeFileSync(file, text);
-  // The server's group, whose name and number differ between machines: the directory has it.
+  // Take the server's group from the directory, because its name and gid differ between machines.
   chownSync(file, 0, statSync(directory).gid);
   chmodSync(file, 0o660);
 }

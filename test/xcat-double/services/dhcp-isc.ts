@@ -14,7 +14,7 @@ const interfaceFiles = [
   ['/etc/default/isc-dhcp-server', 'INTERFACES'],
 ] as const;
 
-/** How long the real one is busy besides restarting dhcpd (ms). */
+/** The run time of the real command, apart from restarting dhcpd (ms). */
 const REST_OF_NEW = 1200;
 
 /** ISC dhcpd: hosts go into the running server by omapi, which keeps them in its leases. */

@@ -27,7 +27,7 @@ const CONFIGURATION = fileOf('kea-dhcp4');
 /** The accounts that the packages run Kea under. */
 const accounts = ['kea', '_kea'];
 
-/** How long the real one is busy besides what Kea does (ms). */
+/** The run time of the real command, apart from Kea's own work (ms). */
 const REST_OF_NEW = 1200;
 
 /** Kea: hosts are reservations in its configuration file. */

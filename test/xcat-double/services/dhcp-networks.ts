@@ -77,7 +77,7 @@ export async function namedInterfaces(value: string, isHere: (host: string) => P
   return names;
 }
 
-/** Those that are taken where none is named: by their names for ISC dhcpd, which misses bridges, and by networks.mgtifname for Kea. */
+/** The default interfaces: chosen by name for ISC dhcpd, which misses bridges, and by networks.mgtifname for Kea. */
 export function guessedInterfaces(
   backend: 'isc' | 'kea',
   networks: readonly NetworkRow[],

@@ -19,13 +19,13 @@ export interface KnownHost {
   readonly mac: string | undefined;
 }
 
-/** A DHCP server as makedhcp handles it. What goes wrong is thrown. */
+/** The operations of makedhcp on a DHCP server. They throw on failure. */
 export interface DhcpServer {
-  /** Makes its configuration from nothing and brings it up with it; tells what became of the old one. `named`: site.dhcpinterfaces. */
+  /** Writes a new configuration and starts the server on it. Reports where the old one was saved. `named`: site.dhcpinterfaces. */
   configure(setup: DhcpSetup, output: Output, named: readonly string[]): Promise<void>;
   /** Throws what xCAT says when the server does not run. */
   mustRun(): Promise<void>;
-  /** Makes hosts known, each in place of what was known under its name. */
+  /** Adds hosts, replacing any of the same name. */
   put(hosts: readonly DhcpHost[]): Promise<void>;
   remove(names: readonly string[]): Promise<void>;
   lookUp(names: readonly string[]): Promise<KnownHost[]>;

@@ -17,7 +17,7 @@ export interface LineForm {
   readonly longAliases?: boolean;
 }
 
-/** Puts a line for each interface in the place of the first one that has its address or name, else at the end. Further ones go. */
+/** Writes a line per interface. It replaces the first line with that address or name, or is appended. Other such lines are deleted. */
 export function withInterfaces(
   lines: readonly string[],
   interfaces: readonly Interface[],

@@ -1,6 +1,6 @@
 import { run } from '../system/run';
 
-/** Asks systemd; true when it says yes with exit code 0. Waits for the job to end. */
+/** Runs systemctl, waits for its job, and returns whether it exited with 0. */
 export async function systemctl(...args: readonly string[]): Promise<boolean> {
   return (await run('systemctl', args)).code === 0;
 }

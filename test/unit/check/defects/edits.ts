@@ -9,7 +9,7 @@ export interface Defect {
   readonly evidence: RegExp;
   readonly look?: (good: CheckFacts) => Partial<CheckFacts>;
   readonly edits?: Edits;
-  /** Checks that see the same defect too. */
+  /** Other checks that report the same defect. */
   readonly also?: readonly string[];
   readonly on?: 'passive';
 }

@@ -70,7 +70,7 @@ test('a deadline shortens the timeout of a storage request', async (t) => {
 
 test('while a child hangs no second one is started', async (t) => {
   const shared = fixture(t);
-  // This process stands for the child that SIGKILL could not end.
+  // This process plays the child that survived SIGKILL.
   remember(stuckRecord(shared), identify(process.pid));
   setSelfCommand(['/nonexistent/program']);
   const failure = await failureFrom(() => storageOf(shared).read(join(shared, 'file')));

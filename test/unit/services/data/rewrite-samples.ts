@@ -40,7 +40,7 @@ export function tokensOfSample(server: Sampled, when: 'before' | 'after'): strin
   return samples[server].replace(/«(.*?)→(.*?)»/g, when === 'before' ? '$1' : '$2').match(/"[^"]*"|\S+/g) ?? [];
 }
 
-/** What the set-up and then the server's start make of a text. */
+/** A text after the rewrites by the set-up and by the server's start. */
 export function rewritten(server: Sampled, original: string): string {
   if (server === 'named') {
     const text = replaceHostsInText(original, hosts, (files) => namedSettings(files, hosts, (ip) => hosts.get(ip)));

@@ -7,7 +7,7 @@ import {
   withRenamedInterfaces,
 } from '../../../../lib/services/dhcp/interface-names';
 
-/** A node by the third byte of the network on each interface. */
+/** Describes a node by the third byte of each interface's network. */
 function node(networks: Readonly<Record<string, number>>): Interfaces {
   const addresses = Object.entries(networks).map(([nic, net]) => ({ nic, ip: `10.0.${net}.1`, prefix: 24 }));
   return { names: Object.keys(networks), addresses };

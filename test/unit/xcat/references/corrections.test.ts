@@ -12,7 +12,7 @@ const networks = [
 ];
 const all = { node: 'all', xcatmaster: vip };
 
-/** The corrections of a site that is otherwise right. Making them must leave none. */
+/** The corrections for an otherwise correct site. After they are applied, no further ones may be needed. */
 function corrected(changes: TableRows, by = addressing): string[] {
   const tables = { site, networks, noderes: [all], ...changes };
   const found = corrections(tables, by);
