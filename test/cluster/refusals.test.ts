@@ -96,7 +96,7 @@ test('invalid arguments are refused with one line and exit code 2, and nothing c
   // One snapshot for all cases, because it takes longer than a refusal.
   const before = await wholeSnapshot(node);
   for (const [words, why] of invalidArguments) {
-    await t.test(words.join(' ').slice(0, 60), (t) => saysWhy(t, withWords(words), why, 2));
+    await t.test(words.join(' ').slice(0, 60), (t) => assertFailsWithReason(t, withWords(words), why, 2));
   }
   t.equal(await wholeSnapshot(node), before, 'the node is as it was');
 });
@@ -311,12 +311,12 @@ function withWords(words: readonly string[]): string[] {
 /** Asserts that the command is refused with this message and leaves the node unchanged. */
 async function isRefused(t: Test, command: readonly string[], why: RegExp, code?: number): Promise<void> {
   const before = await wholeSnapshot(node);
-  await saysWhy(t, command, why, code);
+  await assertFailsWithReason(t, command, why, code);
   t.equal(await wholeSnapshot(node), before, 'the node is as it was');
 }
 
 /** Asserts that the command exits with this code (by default, any but 0) and gives a one-line reason. */
-async function saysWhy(t: Test, command: readonly string[], why: RegExp, code?: number): Promise<void> {
+async function assertFailsWithReason(t: Test, command: readonly string[], why: RegExp, code?: number): Promise<void> {
   const result = await node.exec(command, { timeoutMs: 120_000 });
   if (code === undefined) t.not(result.code, 0, 'it is refused');
   else t.equal(result.code, code, 'the exit code');

@@ -126,8 +126,8 @@ test('a removal that is killed during the copy resumes and copies all data back'
   t.notMatch(table, site.lab.vip);
   t.equal((await mn2.exec(['systemctl', 'is-enabled', 'xcatd'])).stdout.trim(), 'enabled');
   t.strictSame(site.holders(), [], 'no node has the virtual address');
-  await goesOn(t, mn2);
-  await standsAside(t, mn2);
+  await assertServesAlone(t, mn2);
+  await assertOriginalsKept(t, mn2);
   t.match(await mn2.run(remove), /nothing to do/, 'a further run does nothing');
   const again = JSON.parse(await mn2.run([...remove, '--json']));
   t.strictSame(again, { node: null, changed: false, error: null, ...nothingDone });
@@ -178,7 +178,7 @@ interface Plan {
 const nothingDone = { takenBack: [], notTakenBack: [], steps: [], remarks: [], warnings: [] };
 
 /** Asserts that the second node serves the site at its own address, although xCAT was first configured on the other one. */
-async function goesOn(t: Test, node: LabNode): Promise<void> {
+async function assertServesAlone(t: Test, node: LabNode): Promise<void> {
   await site.runsByItself(t, node);
   const asked = ['dig', '+short', '+time=1', '+tries=2', `@${node.address}`, `cn1.${site.lab.domain}`];
   t.equal((await site.lab.outside.exec(asked)).stdout.trim(), '10.88.0.11', 'it knows the nodes');
@@ -188,7 +188,7 @@ async function goesOn(t: Test, node: LabNode): Promise<void> {
 }
 
 /** Asserts that the original directories are kept beside the copied data. */
-async function standsAside(t: Test, node: LabNode): Promise<void> {
+async function assertOriginalsKept(t: Test, node: LabNode): Promise<void> {
   const beside = await node.run(['sh', '-c', 'ls -d /install.* /etc/xcat.* /root/.xcat.* /tftpboot.*']);
   t.strictSame(beside.trim().split('\n').sort(), [
     '/etc/xcat.xcatha-before',

@@ -1,6 +1,15 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { waitUntil } from '../lab/processes';
-import { assertRestored, backups, freshSite, guideCommands, limit, runNightlyJob, type, workOn } from './restore';
+import {
+  assertRestored,
+  backups,
+  createSiteData,
+  freshSite,
+  guideCommands,
+  limit,
+  runNightlyJob,
+  type,
+} from './restore';
 
 // The cluster mounts a device on one node at a time. It gets a new file system, and the restore runs where that is mounted.
 setFileTimeout(1_500_000);
@@ -27,7 +36,7 @@ test('a pair on MariaDB and --device is restored', async (t) => {
     if (node === mn1) await node.run(['umount', directory]);
   }
   await site.waitActive('mn2');
-  const before = await workOn(site, mn2);
+  const before = await createSiteData(site, mn2);
   const account = ['mariadb', '--user=slurm', '--password=hunter2', '--default-character-set=utf8mb4', '-N'];
   await mn2.run([
     'mariadb',

@@ -4,7 +4,16 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import { generousMs } from './client';
 import { problemsOf } from './findings';
 import { addAccount, addOwnResources, liveIn } from './lived-in';
-import { assertRestored, backups, freshSite, guideCommands, loseStorage, tablesOf, type, workOn } from './restore';
+import {
+  assertRestored,
+  backups,
+  createSiteData,
+  freshSite,
+  guideCommands,
+  loseStorage,
+  tablesOf,
+  type,
+} from './restore';
 import { Site } from './site';
 import { firstSurvey, survey } from './survey';
 
@@ -20,7 +29,7 @@ test('a site is restored on new hosts, and from dumpxCATdb', async (t) => {
   await addOwnResources(old.lab.node('mn1'));
   for (const { name } of old.lab.nodes) await old.setUp(name);
   const first = await old.waitActive('mn1');
-  const before = await workOn(old, first);
+  const before = await createSiteData(old, first);
   await type(first, 'echo image >/install/image; chown 1234:77 /install/image; setfacl -m u:4321:r /install/image');
   const image = await type(first, 'cat /install/image; getfacl -pn /install/image');
   const served = await firstSurvey(t, old, first, old.lab.vip);

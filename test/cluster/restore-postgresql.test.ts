@@ -1,6 +1,14 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
-import { assertRestored, freshSite, killRestore, loseStorage, restoreInPlace, runNightlyJob, workOn } from './restore';
+import {
+  assertRestored,
+  createSiteData,
+  freshSite,
+  killRestore,
+  loseStorage,
+  restoreInPlace,
+  runNightlyJob,
+} from './restore';
 import { secretSightings } from './secrets';
 
 // Restored on the first node, whose own server still has xCAT's tables from before the set-up.
@@ -15,7 +23,7 @@ test('a pair on PostgreSQL is restored', async (t) => {
   const site = await freshSite(t, 'backup-restore-postgresql', { engine: 'postgresql', words: ['--prefer', 'mn1'] });
   for (const { name } of site.lab.nodes) await site.setUp(name);
   const mn1 = await site.waitActive('mn1');
-  const before = await workOn(site, mn1);
+  const before = await createSiteData(site, mn1);
   await psql(mn1, 'CREATE DATABASE jobs', '\\c jobs', "CREATE TABLE job AS SELECT 'Größe' AS name");
   await psql(mn1, "ALTER SYSTEM SET work_mem = '7MB'");
   t.same(await runNightlyJob(mn1), { code: 0, output: '' });

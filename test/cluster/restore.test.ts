@@ -7,15 +7,15 @@ import { generateImage } from './netboot';
 import {
   assertRestored,
   backups,
+  createSiteData,
   freshSite,
   killRestore,
   limit,
   loseStorage,
   restoreInPlace,
   runNightlyJob,
+  type SiteData,
   type,
-  type Valuables,
-  workOn,
 } from './restore';
 import type { Site } from './site';
 import { firstSurvey, survey } from './survey';
@@ -53,7 +53,7 @@ test('backup and restore', async (t) => {
   for (const node of [mn1, mn2]) await node.writeFile('/install/old', 'deleted after the set-up\n');
   for (const { name } of site.lab.nodes) await site.setUp(name);
   await site.waitActive('mn1');
-  const before: Valuables = await workOn(site, mn1);
+  const before: SiteData = await createSiteData(site, mn1);
   await mn1.writeFile('/srv/site/state', 'of the site\n');
   await mn1.writeFile(bootFile, '#!gpxe\n#boot\nexit\n');
   const listing = (node: LabNode) => type(node, `ls -A ${backups}`);

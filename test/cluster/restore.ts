@@ -44,7 +44,7 @@ export async function tablesOf(site: Site, node: LabNode): Promise<string[]> {
 }
 
 /** The site's data that a restore must bring back. */
-export interface Valuables {
+export interface SiteData {
   readonly late: Late;
   readonly tables: readonly string[];
   /** Root's client certificate, as an administrator's workstation has it. */
@@ -53,7 +53,7 @@ export interface Valuables {
 }
 
 /** Creates data that exists only on the shared storage. */
-export async function workOn(site: Site, active: LabNode): Promise<Valuables> {
+export async function createSiteData(site: Site, active: LabNode): Promise<SiteData> {
   await addDynamicRange(site, active);
   const late = await learnLate(site, active);
   await site.xcat(active, 'chtab', 'key=system', 'passwd.username=root', 'passwd.password=it\'s "quoted", too');
@@ -66,7 +66,7 @@ export async function workOn(site: Site, active: LabNode): Promise<Valuables> {
   };
 }
 
-export async function assertRestored(t: Test, site: Site, active: LabNode, before: Valuables): Promise<void> {
+export async function assertRestored(t: Test, site: Site, active: LabNode, before: SiteData): Promise<void> {
   t.same(await tablesOf(site, active), before.tables, 'the tables are equal');
   t.match(await site.xcat(active, 'lsxcatd', '-d'), `dbengine=${site.engine.word}`);
   await site.client.xcatAnswers(generousMs);

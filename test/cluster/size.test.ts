@@ -23,14 +23,14 @@ test(`DNS and DHCP serve ${count} nodes`, async (t) => {
   active = await site.waitActive();
   await site.waitServed();
   await defineComputeNodes(site, active, count);
-  await knowsAll(t);
+  await assertKnowsAllNodes(t);
 });
 
 test('after a planned move, DNS and DHCP have all nodes', async (t) => {
   const former = active;
   active = await site.move(site.other(former).name);
   await site.waitServed();
-  await knowsAll(t);
+  await assertKnowsAllNodes(t);
   await roles.isStandby(t, former);
 });
 
@@ -39,7 +39,7 @@ test('after a power cut, DNS and DHCP have all nodes', async (t) => {
   await dead.powerCut();
   active = await site.waitActive(site.other(dead).name);
   await site.waitServed();
-  await knowsAll(t);
+  await assertKnowsAllNodes(t);
   await dead.boot();
   await site.lab.cluster.waitQuorate();
   await roles.isStandby(t, dead);
@@ -47,7 +47,7 @@ test('after a power cut, DNS and DHCP have all nodes', async (t) => {
 });
 
 /** Asserts that all nodes are in the DNS zone, the lease file and /etc/hosts, and queries dhcpd for two of them. */
-async function knowsAll(t: Test): Promise<void> {
+async function assertKnowsAllNodes(t: Test): Promise<void> {
   const { domain, vip } = site.lab;
   const zone = await site.lab.outside.run(['dig', '+noall', '+answer', `@${vip}`, domain, 'AXFR']);
   t.equal(new Set(zone.match(/^n\d+\..*\sA\s+10\.89\.\d+\.\d+$/gm)).size, count, 'DNS knows each');

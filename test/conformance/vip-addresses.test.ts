@@ -20,7 +20,7 @@ vipTests('vip-addresses', {
   "the node's own address stays, also when the virtual one was there first": ownAddressStays,
   'with an IPv6 address, a lost link is reported unless check_link is false': cableOut,
   'start fails if IPv6 is disabled on the interface': ipv6Off,
-  'start fails if duplicate address detection does not finish in time (RA #1752)': tentativeForEver,
+  'start fails if duplicate address detection does not finish in time (RA #1752)': detectionTimesOut,
 });
 
 async function startAndStop(t: Test, agents: AgentNode, parameters: Parameters, place: RegExp): Promise<void> {
@@ -235,7 +235,7 @@ async function ipv6Off(t: Test, agents: AgentNode): Promise<void> {
   await agents.node.run(['ip', 'link', 'delete', 'eth0.100']);
 }
 
-async function tentativeForEver(t: Test, agents: AgentNode): Promise<void> {
+async function detectionTimesOut(t: Test, agents: AgentNode): Promise<void> {
   const transmits = '/proc/sys/net/ipv6/conf/eth0/dad_transmits';
   await agents.node.run(['sh', '-c', `echo 60 >${transmits}`]);
   const late = await agents.call('xcat-vip', 'start', vip6, { timeoutMs: 8000 });

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { newcomer } from '../cluster/replacement';
-import { assertRestored, guideCommands, runNightlyJob, type, workOn } from '../cluster/restore';
+import { assertRestored, createSiteData, guideCommands, runNightlyJob, type } from '../cluster/restore';
 import { blankPair, rejoin, setUpReplicated, waitPromotable, waitReplicated } from './drbd-pair';
 import { replaceHost } from './replacement';
 
@@ -24,7 +24,7 @@ test('a pair on DRBD loses both hosts in turn, and then its file system', async 
     await waitPromotable(second);
     await type(first, 'xcatha-failover --deactivate');
     await site.waitActive(second.name);
-    const before = await workOn(site, second);
+    const before = await createSiteData(site, second);
     for (const node of [first, second]) t.same(await runNightlyJob(node), { code: 0, output: '' });
 
     const [stop = '', ...commands] = guideCommands('The hosts are still set up');

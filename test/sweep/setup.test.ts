@@ -33,7 +33,7 @@ const halfWay = at(
 /** The node's ban is lifted, but the journal has not recorded that. */
 const justRegistered = at(/process killed right after .*, cibadmin --patch/);
 /** The files of the backup are in place, and the run's own xcatd works on them. */
-const onTrial = at(/process killed right after .*, systemctl start .*xcatd/);
+const afterXcatdStart = at(/process killed right after .*, systemctl start .*xcatd/);
 
 let site: Site;
 
@@ -62,7 +62,7 @@ test('a killed set-up of the second node can be repeated or removed without rest
 
 test('a killed restore can be repeated or rolled back, and the cluster does not start its unfinished data', async (t) => {
   await site.setUp('mn2');
-  await sweepOn(t, new RestoringNode(site), onTrial, 'started');
+  await sweepOn(t, new RestoringNode(site), afterXcatdStart, 'started');
   await site.lab.down();
 });
 

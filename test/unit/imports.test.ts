@@ -136,7 +136,8 @@ function loadedWith(agent: string): string[] {
     if (!shipped.includes(file)) continue;
     const text = codeOf(file).replace(/\bimport\([^)]*\)/g, '');
     const names = preProcessFile(text, true, true).importedFiles.map(({ fileName }) => fileName);
-    for (const name of [...oursAmong(file, names), ...names.filter((one) => !one.startsWith('.'))]) loaded.add(name);
+    for (const name of [...projectFilesAmong(file, names), ...names.filter((one) => !one.startsWith('.'))])
+      loaded.add(name);
   }
   return [...loaded];
 }
@@ -201,7 +202,7 @@ function codeOf(file: string): string {
 }
 
 /** Source files among imported names, by their path in the source tree. */
-function oursAmong(file: string, names: readonly string[]): string[] {
+function projectFilesAmong(file: string, names: readonly string[]): string[] {
   return names
     .filter((name) => name.startsWith('.') && !name.endsWith('.json'))
     .map((name) => pathOf(join(dirname(file), name)));

@@ -94,7 +94,7 @@ export const shares: Step<SharesMemo> = {
     const size = await localSize(local);
     const shortage = await spaceProblem(context, size);
     if (shortage) return StepPlan.impossible(shortage);
-    const { units, resources } = await toPause(context, local);
+    const { units, resources } = await servicesToPause(context, local);
     const paused = [...units, ...resources].join(', ');
     return StepPlan.todo(
       `copy ${sizeText(size)} while all services run`,
@@ -119,7 +119,7 @@ export const shares: Step<SharesMemo> = {
     );
     const paths = local.map(({ path }) => path);
     await requireNoWriters(() => foreignWriters(paths, context), patienceMs.afterCopy, work);
-    const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await toPause(context, local)) };
+    const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await servicesToPause(context, local)) };
     await note(memo);
     await pause(memo, local, progress);
     for (const attachment of local) await switchOver(attachment, work);
@@ -146,7 +146,7 @@ function localAmong(directory: string, paths: readonly string[]): Attachment[] {
 }
 
 /** All units of the site, since they may write at any time, and the resources whose services have files open in the paths. */
-export async function toPause(
+export async function servicesToPause(
   context: Pick<SetupContext, 'units' | 'database'>,
   local: readonly Attachment[],
 ): Promise<Paused> {

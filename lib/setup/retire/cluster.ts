@@ -16,7 +16,7 @@ import { clusterSituation } from '../../cluster/state/situation';
 import { extraVipResources } from '../../features/extra-vips/resources';
 import type { Retirement } from '../../features/feature';
 import { deleteShares, stayingShares } from '../../features/shares/retire';
-import { pause, toPause } from '../../features/shares/steps';
+import { pause, servicesToPause } from '../../features/shares/steps';
 import { unitResources } from '../../features/units/resources';
 import { runningUnits, stayingOrders } from '../../features/units/retire';
 import { resumeLoggers } from '../../host/programs/loggers';
@@ -60,7 +60,7 @@ export const stop: Step<StopMemo, Retirement> = {
 };
 
 async function toStop({ directory, paths, registered, cluster, settings }: Retirement): Promise<string[]> {
-  const writing = await toPause({ units: [], database: settings.database }, shareAttachments(directory, paths));
+  const writing = await servicesToPause({ units: [], database: settings.database }, shareAttachments(directory, paths));
   const enabled = registered.units.filter(
     ({ id }) => !cluster.situation.units.some((one) => one.id === id && one.disabled),
   );

@@ -10,7 +10,7 @@ export const access: ServerCases = {
   'a wrong password fails start and degrades the deep monitor': wrongPassword,
   'a missing site table fails the deep monitor and start': noTables,
   'start fails without the virtual address': noAddress,
-  'start recovers a server that was started before the virtual address': deafServer,
+  'start recovers a server that was started before the virtual address': startedBeforeAddress,
 };
 
 async function noConnections(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
@@ -82,7 +82,7 @@ async function noAddress(t: Test, agents: AgentNode, server: ServerUnderTest): P
   succeeds(t, await agents.call('xcat-vip', 'start', vip(agents)), 'the address is up');
 }
 
-async function deafServer(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
+async function startedBeforeAddress(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
   succeeds(t, await agents.call('xcat-vip', 'stop', vip(agents)), 'the address is stopped');
   await agents.node.run(['systemctl', 'start', server.unit]);
   succeeds(t, await agents.call('xcat-vip', 'start', vip(agents)), 'the address is up');

@@ -8,7 +8,7 @@ export const knowledge: Cases = {
   "the DHCP configuration is adapted to this node's interface names": otherInterfaces,
   'manual edits are overwritten only with regenerate=always, and a copy is kept': keptEdits,
   'an empty console configuration is generated once, and the first console survives a move': laterConsoles,
-  'a lost DNS configuration is regenerated once xcatd is back': unmadeWithoutXcatd,
+  'a lost DNS configuration is regenerated once xcatd is back': regeneratesOnceXcatdIsBack,
   'DNS that xcat-network has taken over outlasts a stop of xcat-services': takenOver,
 };
 
@@ -132,7 +132,7 @@ async function laterConsoles(t: Test, agents: AgentNode): Promise<void> {
 }
 
 /** Only xcatd can regenerate the configuration, and only this monitor would notice that it has not. */
-async function unmadeWithoutXcatd(t: Test, agents: AgentNode): Promise<void> {
+async function regeneratesOnceXcatdIsBack(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const others = { except: 'network' };
   const network = { except: 'xcatd,consoles' };

@@ -8,10 +8,10 @@ import { act, agent, below, type Cases, monitorUntil, never, running, startBelow
 export const life: Cases = {
   'start and stop are idempotent': startAndStop,
   'the monitor detects a stopped or killed service': losses,
-  'systemd restarts a killed network service, and no other': backAlone,
+  'systemd restarts a killed network service, and no other': restartedBySystemd,
   'the deep monitor detects a web server that does not serve /install': webServer,
   'the parameter services selects what is started': chosenServices,
-  'stop ends suspended and stray xcatd processes': unwillingServices,
+  'stop ends suspended and stray xcatd processes': stopsStrayProcesses,
   'stop also ends a service that xCAT restarts meanwhile': startedMeanwhile,
   'after a power cut nothing is active, and nothing has started at boot': powerCut,
   'start fails if the shared data is not attached': ownData,
@@ -81,7 +81,7 @@ async function losses(t: Test, agents: AgentNode): Promise<void> {
 }
 
 /** The restart affects neither the other services nor the monitor. */
-async function backAlone(t: Test, agents: AgentNode): Promise<void> {
+async function restartedBySystemd(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   const pidOf = async (unit: string) =>
     (await node.run(['systemctl', 'show', '-p', 'MainPID', '--value', unit])).trim();
@@ -135,7 +135,7 @@ async function chosenServices(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'stop', few));
 }
 
-async function unwillingServices(t: Test, agents: AgentNode): Promise<void> {
+async function stopsStrayProcesses(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   succeeds(t, await act(agents, 'start', never));
   // One process that cannot handle SIGTERM, and one that was started outside the unit.

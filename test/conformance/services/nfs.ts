@@ -6,13 +6,13 @@ import { nfsLog, nfsServer } from './standins';
 
 /** NFS, by a stand-in for exportfs and the unit. test/kernel has the real server and its clients. */
 export const nfsExports: Cases = {
-  'NFS exports of the shared data': ofTheRole,
+  'NFS exports of the shared data': sharedExports,
   'an NFS server that also has exports of the host': guest,
 };
 
 const started = 'start as xcat-management-node';
 
-async function ofTheRole(t: Test, agents: AgentNode): Promise<void> {
+async function sharedExports(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;
   await nfsServer.install(node);
   await node.writeFile('/etc/exports', '/srv *(ro)\n');

@@ -22,7 +22,7 @@ export type Program = (args: readonly string[], input: string) => Answer;
 type Answer = string | { readonly code?: number; readonly stdout?: string; readonly stderr?: string } | undefined;
 
 /** The files, programs and units that a machine has in addition to the defaults. */
-export interface Equipment {
+export interface MachineOptions {
   readonly files?: Readonly<Record<string, string>>;
   readonly programs?: Readonly<Record<string, Program>>;
   readonly units?: Units;
@@ -69,7 +69,7 @@ const unrecordedCommands = [
  * Creates a simulated machine for one test, on which the agents and all of lib/ run unmodified. It replaces Node's APIs for files,
  * programs, signals, addresses and the clock. All paths are redirected to a test directory, and no real program is started.
  */
-export function machine(t: Test, { files = {}, programs = {}, units = {} }: Equipment): Machine {
+export function machine(t: Test, { files = {}, programs = {}, units = {} }: MachineOptions): Machine {
   const root = t.testdir({});
   const systemd = new Systemd(root, units);
   const changes: string[] = [];

@@ -3,7 +3,7 @@ import { runAction } from '../../../lib/ocf/dispatch';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
 
 /** Runs an action on the simulated machine as the set-up of mn1 does. Returns its code. */
-export function onTrial<T extends ParameterTable>(
+export function runAsSetup<T extends ParameterTable>(
   agent: Agent<T>,
   action: 'start' | 'stop',
   parameters: Readonly<Record<string, string>>,

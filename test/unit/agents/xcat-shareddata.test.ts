@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { type Machine, machine } from './machine';
-import { onTrial } from './trial';
+import { runAsSetup } from './trial';
 
 const manifest = { layout: 1, set: 'our-set', database: 'sqlite', xcatVersion: '2.17', paths: [] };
 const files = {
@@ -96,13 +96,13 @@ test('an unfinished data set can be started only by the set-up that is creating 
   await t.test('the unfinished data set belongs to another node', async (t) => {
     const mn1 = unfinishedOn(t, 'mn2');
     t.match(await mn1.run(agent, 'start', parameters), refusal('mn2'));
-    t.equal(await onTrial(agent, 'start', parameters), 1);
+    t.equal(await runAsSetup(agent, 'start', parameters), 1);
   });
   await t.test('the unfinished data set belongs to this node', async (t) => {
     const mn1 = unfinishedOn(t, 'mn1');
     t.match(await mn1.run(agent, 'start', parameters), refusal('mn1'));
     t.strictSame(mn1.changes(), []);
-    t.equal(await onTrial(agent, 'start', parameters), 0);
+    t.equal(await runAsSetup(agent, 'start', parameters), 0);
     const probe = { ...parameters, CRM_meta_interval: '0' };
     t.match(await mn1.run(agent, 'monitor', probe), refusal('mn1'), 'Pacemaker does not adopt it either');
     t.strictSame(await mn1.run(agent, 'stop', parameters), success);

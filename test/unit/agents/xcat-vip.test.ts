@@ -5,7 +5,7 @@ import { namesIn, readLocalFile } from '../../../lib/host/files/local-file';
 import { undoNameEdits } from '../../../lib/host/names/name-service';
 import { resolvConfOverride } from '../../../lib/host/network/network-manager';
 import { networkdLink } from '../../../lib/host/network/networkd';
-import { type Equipment, machine } from './machine';
+import { type MachineOptions, machine } from './machine';
 
 const files = {
   '/etc/hosts': '127.0.0.1 localhost\n10.0.0.1 mn1\n10.0.0.100 mn.cluster mn\n',
@@ -218,7 +218,7 @@ const stub = '/run/systemd/resolve/stub-resolv.conf';
 const resolvedDropIn = '/run/systemd/resolved.conf.d/zz-xcatha.conf';
 const restart = 'systemctl try-restart systemd-resolved';
 
-function withResolved(t: Test, isLinked: boolean, more: Equipment = {}) {
+function withResolved(t: Test, isLinked: boolean, more: MachineOptions = {}) {
   const text = '# managed by man:systemd-resolved(8)\n\nnameserver 127.0.0.53\nsearch campus\n';
   const mn1 = machine(t, {
     ...more,

@@ -1,5 +1,5 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import type { Equipment } from '../agents/machine';
+import type { MachineOptions } from '../agents/machine';
 
 // The simulated node on which each release has written its sample, and on which today's code opens it.
 
@@ -69,4 +69,4 @@ export const software = {
       return '';
     },
   },
-} satisfies Equipment;
+} satisfies MachineOptions;

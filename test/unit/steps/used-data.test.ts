@@ -10,7 +10,7 @@ import { performSteps } from '../../../lib/steps/runner';
 import { type Step, StepPlan } from '../../../lib/steps/step';
 import { rollbackProblem } from '../../../lib/steps/used-data';
 import { machine, type Program } from '../agents/machine';
-import { onTrial } from '../agents/trial';
+import { runAsSetup } from '../agents/trial';
 import { cibText, sectionOf } from '../cluster/sources';
 import { recordOf } from '../releases/recorded';
 import { options, recordingReporter, sampleContext } from '../setup/samples';
@@ -170,7 +170,7 @@ test('a rollback is allowed after the set-up has claimed the data, but not after
   await node.run(agent, 'start', parameters);
   await node.run(agent, 'stop', parameters);
   await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
-  await onTrial(agent, 'start', parameters);
-  await onTrial(agent, 'stop', parameters);
+  await runAsSetup(agent, 'start', parameters);
+  await runAsSetup(agent, 'stop', parameters);
   t.equal(await rollBack(planOf, recordingReporter()), true);
 });

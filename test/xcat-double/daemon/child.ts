@@ -31,7 +31,7 @@ export function startWorker(title: string): Promise<ChildProcess> {
 }
 
 /** Called by a worker when it is ready for work. */
-export function sayReady(): void {
+export function reportReady(): void {
   process.stdout.write('ready\n');
 }
 

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { type Database, openDatabase } from '../database/database';
 import { DatabaseUnreachable } from '../database/unreachable';
-import { endWithParent, sayReady } from './child';
+import { endWithParent, reportReady } from './child';
 
 /** What a request may ask of the worker: a call of the database, as one line of JSON. */
 export interface Question {
@@ -36,7 +36,7 @@ export async function runDatabaseWorker(): Promise<void> {
   const database = openDatabase();
   await database.holdAll();
   const server = createServer((socket) => serve(socket, database));
-  server.listen({ path }, sayReady);
+  server.listen({ path }, reportReady);
 }
 
 function serve(socket: Socket, database: Database): void {

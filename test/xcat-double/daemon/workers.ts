@@ -4,7 +4,7 @@ import { createServer, type ListenOptions, type Socket } from 'node:net';
 import { openDatabase } from '../database/database';
 import { siteValue } from '../database/site';
 import { resolveHost } from './caller-host';
-import { endWithParent, sayReady, startWorker } from './child';
+import { endWithParent, reportReady, startWorker } from './child';
 import { siteLogPort } from './command-log-client';
 import { DaemonDatabase } from './daemon-database';
 import { titles } from './titles';
@@ -19,13 +19,13 @@ export async function runUdpListener(): Promise<void> {
   worker.on('exit', spin);
   const socket = createSocket('udp4');
   socket.on('message', () => undefined);
-  socket.bind({ address: '0.0.0.0', port: await sitePort('xcatdport', 3001) }, sayReady);
+  socket.bind({ address: '0.0.0.0', port: await sitePort('xcatdport', 3001) }, reportReady);
 }
 
 /** `xcatd: Discovery worker`: has nothing to discover in the lab. */
 export function runDiscoveryWorker(): void {
   endWithParent();
-  sayReady();
+  reportReady();
 }
 
 /** `xcatd: install monitor`: nodes report their installation status here. */
@@ -69,7 +69,7 @@ function serve(place: ListenOptions, answer: (socket: Socket) => void): void {
     console.error(error.message);
     process.exit(1);
   });
-  server.listen(place, sayReady);
+  server.listen(place, reportReady);
 }
 
 async function sitePort(name: string, otherwise: number): Promise<number> {

@@ -86,7 +86,7 @@ async function setUp(hostFile: string | undefined, talk: Talk): Promise<void> {
       `SET PASSWORD FOR root@localhost = PASSWORD('${rootPassword}')`,
     ]);
   }
-  const master = await moveOut(talk);
+  const master = await dumpAndStop(talk);
   await statements('Failed creating database', [
     `CREATE DATABASE ${databaseName}`,
     `ALTER DATABASE ${databaseName} DEFAULT CHARACTER SET latin1`,
@@ -115,7 +115,7 @@ async function requireMariadb(talk: Talk): Promise<void> {
 }
 
 /** Unlike pgsqlsetup, it needs xcatd for the dump. */
-async function moveOut(talk: Talk): Promise<string> {
+async function dumpAndStop(talk: Talk): Promise<string> {
   const isAnswering =
     (await ask({ command: 'tabdump', args: [] }, { out: () => undefined, err: () => undefined })) === 0;
   if (!isAnswering) throw new SetupFailure(` dumpxCATdb -p ${backupDirectory} failed.`);

@@ -28,7 +28,7 @@ pgsqlsetup <-h|--help>
 const databaseName = 'xcatdb';
 const user = 'xcatadm';
 
-interface Wishes {
+interface PgsqlsetupOptions {
   /** The client addresses to allow, in addition to the management node's. */
   readonly access: readonly string[];
   /** Addresses that are listened on, beside localhost and that of the management node. */
@@ -77,7 +77,7 @@ function parse(args: readonly string[]) {
   }
 }
 
-async function setUp({ access, listen, databaseOnly, known }: Wishes, talk: Talk): Promise<void> {
+async function setUp({ access, listen, databaseOnly, known }: PgsqlsetupOptions, talk: Talk): Promise<void> {
   if (existsSync('/etc/debian_version')) talk.runs('dpkg -l | grep libdbd-pg-perl');
   const places = await findPostgresql(known, talk);
   const wasRunning = await isRunning(talk);
@@ -86,7 +86,7 @@ async function setUp({ access, listen, databaseOnly, known }: Wishes, talk: Talk
     return talk.info(`${done} xcat database initialization will not take place.`);
   }
   const password = await askPassword('XCATPGPW', `Input the password for ${user} id: `, talk);
-  const master = databaseOnly ? await addressOf(shortHostname()) : await moveOut(talk);
+  const master = databaseOnly ? await addressOf(shortHostname()) : await dumpAndStop(talk);
   await initializeCluster(places);
   const isOpened = allowAddresses(places, [...access, master], talk);
   const isListening = listenOn(places, [master, ...listen], talk);
@@ -103,7 +103,7 @@ async function setUp({ access, listen, databaseOnly, known }: Wishes, talk: Talk
   talk.info('xCAT is running on the PostgreSQL database.\n');
 }
 
-async function moveOut(talk: Talk): Promise<string> {
+async function dumpAndStop(talk: Talk): Promise<string> {
   await backUpTables('XCATBYPASS=1 dumpxCATdb', talk);
   await shutDownDaemon(talk);
   return dumpedMaster('\\"master', talk);

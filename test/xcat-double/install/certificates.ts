@@ -30,7 +30,7 @@ export class CertificateAuthority {
 
   /** Replaces the directory's contents with a new key and certificate. */
   async create(): Promise<void> {
-    await makeAnew(this.directory);
+    await recreateDirectory(this.directory);
     mkdirSync(join(this.#keyFile, '..'), { mode: 0o700 });
     const subject = ['-subj', '/CN=xCAT CA', '-days', DAYS, '-addext', 'keyUsage=critical,keyCertSign,cRLSign'];
     const files = ['-keyout', this.#keyFile, '-out', this.certificateFile];
@@ -63,7 +63,7 @@ export async function makeServerCertificate(authority: CertificateAuthority): Pr
   const hostname = shortHostname();
   const domain = await domainName();
   const directory = '/etc/xcat/cert';
-  await makeAnew(directory);
+  await recreateDirectory(directory);
   const long = domain ? [`${hostname}.${domain}`] : [];
   await issueInto(authority, directory, 'server', hostname, [...long, hostname]);
 }
@@ -75,7 +75,7 @@ export async function makeClientCertificate(
   home: string,
 ): Promise<void> {
   const directory = join(home, '.xcat');
-  await makeAnew(directory);
+  await recreateDirectory(directory);
   await issueInto(authority, directory, 'client', user, []);
   await run('chown', ['-R', user, directory]);
 }
@@ -84,7 +84,7 @@ export async function makeClientCertificate(
  * Replaces a path with an empty directory. A symbolic link is removed, and its target keeps the old certificates. A mount point is emptied,
  * and rm's error is ignored.
  */
-async function makeAnew(directory: string): Promise<void> {
+async function recreateDirectory(directory: string): Promise<void> {
   await run('rm', ['-rf', directory]);
   mkdirSync(directory, { recursive: true, mode: 0o755 });
 }

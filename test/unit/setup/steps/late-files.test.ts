@@ -10,7 +10,7 @@ import { swapIntoPlace } from '../../../../lib/steps/local-copy';
 import { listLocal, localChangesText, mergeIntoShared } from '../../../../lib/steps/switch/covered';
 import { ignoreInCopies, recordListing } from '../../../../lib/steps/switch/listing';
 import { listedSides, uncollectedFiles } from '../../../../lib/xcat/records/listings';
-import { filesIn, startWriter, switchedPath, withoutPatience } from '../../steps/switch/support';
+import { filesIn, startWriter, switchedPath, withoutWaiting } from '../../steps/switch/support';
 import { sampleContext } from '../samples';
 
 const copied = { file: 'old', other: 'other', link: '-> other', 'images/one': 'one' };
@@ -135,7 +135,7 @@ test('a download that is open across the switch is waited for, and arrives whole
 
 test('a job that stays in the covered directory is named, and a later run collects its files', async (t) => {
   const node = await firstNode(t);
-  withoutPatience(t);
+  withoutWaiting(t);
   const { pid, finish } = await startWriter(t, node.path, ':', 'printf new >new');
   await node.attach();
   await node.collect();

@@ -51,6 +51,6 @@ export async function startWriter(t: Test, cwd: string, first = ':', last = ':')
   return { pid: child.pid, finish };
 }
 
-export function withoutPatience(t: Test): void {
+export function withoutWaiting(t: Test): void {
   for (const key of Object.keys(patienceMs)) t.intercept(patienceMs, key as keyof typeof patienceMs, { value: 0 });
 }

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { otherWriters, requireNoWriters, writerProblems } from '../../../../lib/steps/switch/writers';
-import { startWriter, switchedPath, withoutPatience } from './support';
+import { startWriter, switchedPath, withoutWaiting } from './support';
 
 for (const [title, script, place] of [
   ['a download', 'exec 3>install/iso', '/iso'],
@@ -8,7 +8,7 @@ for (const [title, script, place] of [
 ] as const) {
   test(`${title} is refused by the plan, and waited for by the run`, async (t) => {
     const { top, path, io } = switchedPath(t);
-    withoutPatience(t);
+    withoutWaiting(t);
     const { pid, finish } = await startWriter(t, top, script);
     const named = `sh (${pid}) uses ${path}${place}`;
     const find = () => otherWriters([path]);
