@@ -1,6 +1,7 @@
 import type { Test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { mainPid } from './main-pid';
 import type { Site } from './site';
 
 const ip6 = 'fd00:88::100';
@@ -10,11 +11,11 @@ const parameters = ['cidr_netmask=64', 'nic=eth0'];
 /** An IPv6 address that is added to the group moves with it, and can be removed without affecting the other members. */
 export async function testDualStack(t: Test, site: Site): Promise<void> {
   const first = await site.waitActive();
-  const daemon = await mainPid(first);
+  const daemon = await mainPid(first, 'xcatd');
   const words = [`ip=${ip6}`, `hostname=${site.lab.vipHostname}`, ...parameters];
   await first.run(['pcs', 'resource', 'create', id, 'ocf:xcat:xcat-vip', ...words, '--group', 'g-xcat']);
   await hasBoth(t, site, first);
-  t.equal(await mainPid(first), daemon, 'xcatd was not restarted');
+  t.equal(await mainPid(first, 'xcatd'), daemon, 'xcatd was not restarted');
 
   const second = await site.move(site.other(first).name);
   await hasBoth(t, site, second);
@@ -58,8 +59,4 @@ async function holds(node: LabNode): Promise<boolean> {
 
 function namesOn(node: LabNode): Promise<string> {
   return node.run(['cat', '/etc/hosts', '/etc/resolv.conf']);
-}
-
-async function mainPid(node: LabNode): Promise<string> {
-  return (await node.run(['systemctl', 'show', '-p', 'MainPID', '--value', 'xcatd'])).trim();
 }

@@ -3,6 +3,7 @@ import { ComputeNodes } from '../compute-node';
 import { type LabNode, secondNetwork } from '../lab';
 import { waitFor } from '../lab/processes';
 import { check } from './findings';
+import { mainPid } from './main-pid';
 import { defineImage, provision } from './netboot';
 import { Site } from './site';
 
@@ -141,18 +142,17 @@ test('on a running pair, an address that cannot start is rolled back', async (t)
 test('addresses are added to a running pair, and no resource restarts', async (t) => {
   await site.lab.outside.run(['ip', 'address', 'add', '10.90.0.250/24', 'dev', 'eth1']);
   await site.lab.outside.run(['ip', 'address', 'add', 'fd00:88::250/64', 'dev', 'eth0', 'nodad']);
-  const daemon = () => active.run(['systemctl', 'show', '--value', '--property=MainPID', 'xcatd']);
   const starts = async () => {
     const { members } = JSON.parse((await active.exec(['xcatha-setup', 'status', '--json'])).stdout);
     return (members as { id: string }[]).filter(({ id }) => !/^xcat-vip-(fd|10\.90)/.test(id));
   };
-  const before = [await daemon(), await starts()];
+  const before = [await mainPid(active, 'xcatd'), await starts()];
   t.match(await active.run([...site.setupCommand, ...later, '--dry-run'], limit), /mkdef -t network -o 10_90_0_0-/);
   t.same(await held(active), [second], 'a dry run adds nothing');
   await active.run([...site.setupCommand, ...later], limit);
   await idle(active);
   t.same(await held(active), all);
-  t.same([await daemon(), await starts()], before);
+  t.same([await mainPid(active, 'xcatd'), await starts()], before);
   t.match(await networkRow(active, '10.90.0.0'), third);
   await serves(t, all);
   await resolves(t, 'xcatmn-c', third);

@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { problemsOf } from './findings';
 import { addDynamicRange, learnLate } from './late';
+import { mainPid } from './main-pid';
 import { Observer } from './observer';
 import { wholeSnapshot } from './picture';
 import { testDegradation, testReload, testUpgrade } from './reload';
@@ -227,10 +228,6 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
 function certificatesOf(node: LabNode): Promise<string> {
   const [authority, client] = ['/etc/xcat/ca/ca-cert.pem', '/root/.xcat/client-cred.pem'];
   return node.run(['sh', '-ec', 'openssl verify -CAfile "$1" "$2"; sha256sum "$1" "$2"', 'sh', authority, client]);
-}
-
-async function mainPid(node: LabNode, unit: string): Promise<string> {
-  return (await node.exec(['systemctl', 'show', '-p', 'MainPID', '--value', unit])).stdout.trim();
 }
 
 /** The return code of the probe that the cluster made of a resource when a node joined. */

@@ -7,6 +7,7 @@ import { getLease, namesOnly, renewLease } from './dhcp-client';
 import { stalledDownload } from './download';
 import { check } from './findings';
 import { addDynamicRange, askForAddress, learnLate } from './late';
+import { mainPid } from './main-pid';
 import { Observer } from './observer';
 import { Site } from './site';
 
@@ -68,11 +69,14 @@ test('a pair is set up with PostgreSQL and Kea', async (t) => {
 test('the name server dies six times: xCAT answers throughout', async (t) => {
   const since = observer.now();
   const isBack = async () => (await site.client.resolve(site.fullName)) === site.lab.vip;
-  const mainPid = () => active.run(['systemctl', 'show', '--value', '--property=MainPID', site.names.named]);
   for (let time = 0; time < 6; time++) {
-    const before = await mainPid();
+    const before = await mainPid(active, site.names.named);
     await active.run(['pkill', time % 2 === 0 ? '-KILL' : '-TERM', '-x', 'named']);
-    await waitUntil(async () => (await mainPid()) !== before && isBack(), 120_000, 'named is restarted');
+    await waitUntil(
+      async () => (await mainPid(active, site.names.named)) !== before && isBack(),
+      120_000,
+      'named is restarted',
+    );
     // Stays below systemd's limit of starts.
     await sleep(3000);
   }

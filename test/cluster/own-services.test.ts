@@ -1,6 +1,7 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
+import { mainPid } from './main-pid';
 import { Site } from './site';
 
 // A site's own paths and units: --share and --unit.
@@ -24,7 +25,6 @@ const state = async (node: LabNode, question: string, unit: string) =>
 const states = (node: LabNode, unit: string) =>
   Promise.all([state(node, 'is-enabled', unit), state(node, 'is-active', unit)]);
 const idle = (node: LabNode) => node.run(['crm_resource', '--wait'], patient);
-const xcatdPid = (node: LabNode) => node.run(['systemctl', 'show', '--value', '-p', 'MainPID', 'xcatd']);
 const lines = async (node: LabNode, file: string) => (await node.run(['cat', file])).trim().split('\n');
 
 async function mustSetUp(node: LabNode, ...words: string[]): Promise<string> {
@@ -180,7 +180,7 @@ test('adding a path and a unit to the running pair loses no write, and xcatd kee
   await addUnit(mn2, 'report', 'ExecStart=/bin/sleep infinity');
   await mn2.writeFile('/root/writer', writer);
   await sh(mn2, 'mkdir /srv/notes; systemctl enable --now report; systemd-run --unit=writer sh /root/writer');
-  const before = await xcatdPid(mn2);
+  const before = await mainPid(mn2, 'xcatd');
   t.match(await setUp(mn1, '--share', '/srv/notes'), {
     code: 0,
     stderr: /not added yet: \/srv\/notes: .*active node, mn2/,
@@ -192,7 +192,7 @@ test('adding a path and a unit to the running pair loses no write, and xcatd kee
     (await sh(mn1, `cat ${site.directory}/srv/notes/* | wc -l`)).trim(),
     (await mn2.readFile('/run/count')).trim(),
   );
-  t.equal(await xcatdPid(mn2), before);
+  t.equal(await mainPid(mn2, 'xcatd'), before);
   for (const unit of ['jobd', 'report']) t.equal(await state(mn2, 'is-active', unit), 'active');
   // The exit code depends on whether mn1 has already found that it lacks the unit.
   const {

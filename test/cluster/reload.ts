@@ -2,6 +2,7 @@ import type { Test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';
+import { mainPid } from './main-pid';
 import { serviceUnits } from './names';
 import type { Site } from './site';
 
@@ -15,7 +16,7 @@ const reloadable: readonly (readonly [resource: string, parameter: string, value
 
 /** A changed parameter that is reloadable runs reload-agent and nothing else; one that is not restarts its resource. */
 export async function testReload(t: Test, site: Site, active: LabNode): Promise<void> {
-  const pid = await mainPid(active);
+  const pid = await mainPid(active, 'xcatd');
   const from = await logLength(active);
   for (const [resource, parameter, value, tool] of reloadable) {
     await set(active, tool, resource, parameter, value);
@@ -25,7 +26,7 @@ export async function testReload(t: Test, site: Site, active: LabNode): Promise<
   await settled(active);
   const reloads = reloadable.map(([resource]) => `reload-agent ${resource}`);
   t.same((await operations(active, from)).filter(isNoMonitor), reloads, 'nothing was started or stopped for it');
-  t.equal(await mainPid(active), pid, 'xcatd is the same process');
+  t.equal(await mainPid(active, 'xcatd'), pid, 'xcatd is the same process');
 
   const since = await logLength(active);
   await set(active, 'crm', 'xcat-services', 'database', 'sqlite');
@@ -38,7 +39,7 @@ export async function testReload(t: Test, site: Site, active: LabNode): Promise<
     restart,
     'another parameter restarts its resource alone',
   );
-  t.not(await mainPid(active), pid, 'with a new xcatd');
+  t.not(await mainPid(active, 'xcatd'), pid, 'with a new xcatd');
   await active.run(['crm_resource', '-r', 'xcat-services', '--delete-parameter', 'database']);
   await settled(active);
   await site.waitActive();
@@ -121,10 +122,6 @@ async function operations(node: LabNode, from: number): Promise<string[]> {
 
 function isNoMonitor(operation: string): boolean {
   return !/^(monitor|probe) /.test(operation);
-}
-
-async function mainPid(node: LabNode): Promise<string> {
-  return (await node.run(['systemctl', 'show', '-p', 'MainPID', '--value', 'xcatd'])).trim();
 }
 
 /** Waits until the cluster has nothing left to do. */

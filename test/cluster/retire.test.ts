@@ -3,6 +3,7 @@ import { waitIdle } from '../bench/idle';
 import { type LabNode, secondNetwork } from '../lab';
 import { check } from './findings';
 import { addOwnResources, liveIn } from './lived-in';
+import { mainPid } from './main-pid';
 import { Site } from './site';
 import { firstSurvey, type Survey, survey } from './survey';
 
@@ -27,7 +28,6 @@ let pid: string;
 teardown(() => site?.lab.down());
 
 const sh = (node: LabNode, script: string) => site.xcat(node, 'sh', '-ec', script);
-const xcatdPid = () => active.run(['systemctl', 'show', '--value', '--property=MainPID', 'xcatd']);
 const states = (node: LabNode, ...units: string[]) =>
   sh(
     node,
@@ -98,7 +98,7 @@ test('a production site with a node in a second network is set up as a pair', as
   await waitIdle(site);
   before = await firstSurvey(t, site, active, site.lab.vip);
   plain = await secondNetworkSnapshot();
-  pid = await xcatdPid();
+  pid = await mainPid(active, 'xcatd');
 });
 
 test('paths, units and an address are added to the pair', async (t) => {
@@ -158,7 +158,7 @@ test('a retire run that is killed at each step in turn completes without restart
   t.equal(await sh(active, `rm ${spool}/job*; cat ${spool}/* ${key} ${key}.xcatha-before`), 'new\nnew\nmn1\n');
   t.notMatch(await active.readFile('/proc/1/mountinfo'), 'jobd');
   t.equal(await states(active, 'jobd', 'web.socket', 'stays'), 'enabled active enabled active disabled active\n');
-  t.equal(await xcatdPid(), pid);
+  t.equal(await mainPid(active, 'xcatd'), pid);
   t.equal(await secondNetworkSnapshot(), plain);
   const places = `/etc/bind /etc/dhcp /etc/ssh /var/lib/dhcp/dhcpd.leases /tftpboot ${site.directory}/.xcatha/nodes /etc/hosts`;
   t.equal(await sh(active, `grep -rlIF ${address} --exclude='db.*' ${places} || :`), '');

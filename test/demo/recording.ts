@@ -1,3 +1,5 @@
+import { xmlContent } from '../../lib/ocf/xml';
+
 /** A line of the demo, and when it was printed (seconds from the beginning). */
 export interface PrintedLine {
   readonly at: number;
@@ -26,7 +28,7 @@ export function recording(printed: readonly PrintedLine[]): string {
   const texts = lines.map(({ at, text }, index) => {
     const look = text.startsWith('== ') ? ' class="title"' : text.includes('   -   ') ? ' class="outage"' : '';
     const hidden = `<set attributeName="visibility" to="hidden" begin="film.begin" dur="${seconds(at)}s"/>`;
-    return `<text y="${(index + 1) * screen.line}"${look}>${escaped(text)}${hidden}</text>`;
+    return `<text y="${(index + 1) * screen.line}"${look}>${xmlContent(text)}${hidden}</text>`;
   });
   const steps = lines.map(({ at }) => (at / length).toFixed(4));
   const width = Math.round(screen.columns * screen.advance + 2 * screen.margin);
@@ -60,8 +62,4 @@ function paced(printed: readonly PrintedLine[]): PrintedLine[] {
 
 function seconds(value: number): string {
   return value.toFixed(2);
-}
-
-function escaped(text: string): string {
-  return text.replace(/&/g, '&amp;').replace(/</g, '&lt;');
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { ConfigurationMissing } from '../database/cfgloc';
 import { type Database, openDatabase } from '../database/database';
 import { reachDatabase } from '../database/reach';
-import { siteValue, siteValues } from '../database/site';
+import { readSite, siteValue } from '../database/site';
 import { DatabaseUnreachable } from '../database/unreachable';
 import { delay, pause } from '../system/pause';
 import { startTftpd } from './tftpd';
@@ -69,11 +69,6 @@ async function waitForDatabase(database: Database): Promise<void> {
       await delay(INTERVAL);
     }
   }
-}
-
-async function readSite(): Promise<Map<string, string>> {
-  const database = openDatabase();
-  return siteValues(database).finally(() => database.close());
 }
 
 async function readPort(database: Database): Promise<string | undefined> {

@@ -2,8 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { openDatabase } from '../database/database';
-import { siteValues } from '../database/site';
+import { readSite } from '../database/site';
 import { pause } from '../system/pause';
 import { schemaModules } from '../system/schema-modules';
 import { startWorker } from './child';
@@ -73,9 +72,4 @@ function end(worker: ChildProcess): Promise<void> {
     worker.once('exit', () => resolve());
     worker.kill('SIGTERM');
   });
-}
-
-async function readSite(): Promise<Map<string, string>> {
-  const database = openDatabase();
-  return siteValues(database).finally(() => database.close());
 }

@@ -119,3 +119,8 @@ export function tableDefinition(name: string): TableDefinition | undefined {
 const columnOrder: Readonly<Record<string, readonly string[]>> = {
   deps: ['node', 'nodedep', 'msdelay', 'cmd'],
 };
+
+/** A row as xCAT sees it, with an empty string for each NULL. */
+export function withoutNulls(row: Record<string, string | null>): Record<string, string> {
+  return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, value ?? '']));
+}

@@ -1,7 +1,7 @@
 import { describeLocation, type ServerLocation } from './cfgloc';
 import type { Database, Row } from './database';
 import { type Dialect, dialectOf, type SqlFailure } from './dialect';
-import { tableNames } from './schema';
+import { tableNames, withoutNulls } from './schema';
 import { type Statement, Statements } from './statements';
 import { explainFailure, isCut } from './unreachable';
 
@@ -121,8 +121,4 @@ type Found = Record<string, string | null>[] & { readonly count: number };
 
 async function run(runner: Runner, { text, values }: Statement): Promise<Found> {
   return (await runner.unsafe(text, [...values])) as Found;
-}
-
-function withoutNulls(row: Record<string, string | null>): Row {
-  return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, value ?? '']));
 }

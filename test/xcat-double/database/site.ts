@@ -1,4 +1,4 @@
-import type { Database } from './database';
+import { type Database, openDatabase } from './database';
 
 /** All attributes of the cluster, by name. */
 export async function siteValues(database: Database): Promise<Map<string, string>> {
@@ -7,6 +7,12 @@ export async function siteValues(database: Database): Promise<Map<string, string
     if (row.key && row.disable !== '1' && row.disable !== 'yes') values.set(row.key, row.value ?? '');
   }
   return values;
+}
+
+/** Like siteValues, but opens the database and closes it again. */
+export async function readSite(): Promise<Map<string, string>> {
+  const database = openDatabase();
+  return siteValues(database).finally(() => database.close());
 }
 
 /** One site attribute; undefined when it is absent or empty. */

@@ -3,7 +3,7 @@ import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeLocation, readDatabaseLocation } from './cfgloc';
 import type { Database, Row } from './database';
-import { type TableDefinition, tableDefinition, tableNames } from './schema';
+import { type TableDefinition, tableDefinition, tableNames, withoutNulls } from './schema';
 
 /** How long a writer waits for another one's lock, in ms. */
 const BUSY_TIMEOUT = 10_000;
@@ -112,8 +112,4 @@ function equals(match: Row): string {
   return Object.keys(match)
     .map((column) => `"${column}" = ?`)
     .join(' AND ');
-}
-
-function withoutNulls(row: Record<string, string | null>): Row {
-  return Object.fromEntries(Object.entries(row).map(([column, value]) => [column, value ?? '']));
 }
