@@ -15,37 +15,37 @@ import type { CheckFacts } from './inspect';
  * passing its successor only the facts about that subject. lib/cli/compat.ts maps the old ids to them.
  */
 
-export type FormerCheck = (look: CheckFacts, successor: Check<CheckFacts>['judge']) => Finding;
+export type FormerCheck = (facts: CheckFacts, successor: Check<CheckFacts>['judge']) => Finding;
 
 /** The half of a check that applies to the passive node. */
-export const onPassiveNode: FormerCheck = (look, successor) => {
-  if (isActive(look)) throw new NotApplicable('this node is the management node');
-  return successor(look);
+export const onPassiveNode: FormerCheck = (facts, successor) => {
+  if (isActive(facts)) throw new NotApplicable('this node is the management node');
+  return successor(facts);
 };
 
-export const quorum: FormerCheck = (look) => {
-  const cluster = clusterOrSkip(look);
+export const quorum: FormerCheck = (facts) => {
+  const cluster = clusterOrSkip(facts);
   const obstacle = groupObstacles(cluster).find(({ id }) => id === 'no-quorum');
   if (obstacle) return obstacle;
   if (cluster.cib.configuration.parent?.attributes['have-quorum'] !== '0') return ok('quorate');
   return problem('no quorum, which no-quorum-policy ignores', 'bring the other nodes back: corosync-quorumtool');
 };
 
-export const standby: FormerCheck = (look) => mergeFindings(ok('no node is in standby'), ...nodesIn('standby', look));
+export const standby: FormerCheck = (facts) => mergeFindings(ok('no node is in standby'), ...nodesIn('standby', facts));
 
-export const maintenance: FormerCheck = (look) => {
-  const mode = clusterOrSkip(look).situation.maintenanceMode
-    ? groupObstacles(clusterOrSkip(look)).filter(({ id }) => id === 'group-unmanaged')
+export const maintenance: FormerCheck = (facts) => {
+  const mode = clusterOrSkip(facts).situation.maintenanceMode
+    ? groupObstacles(clusterOrSkip(facts)).filter(({ id }) => id === 'group-unmanaged')
     : [];
   return mergeFindings(
     ok('neither the cluster nor a node is in maintenance'),
     ...mode,
-    ...nodesIn('maintenance', look),
+    ...nodesIn('maintenance', facts),
   );
 };
 
-function nodesIn(mode: 'standby' | 'maintenance', look: CheckFacts): Finding[] {
-  return clusterOrSkip(look).situation.nodes.flatMap((node) => {
+function nodesIn(mode: 'standby' | 'maintenance', facts: CheckFacts): Finding[] {
+  return clusterOrSkip(facts).situation.nodes.flatMap((node) => {
     const inModeOnly: NodeStatus = {
       ...node,
       online: true,
@@ -58,8 +58,8 @@ function nodesIn(mode: 'standby' | 'maintenance', look: CheckFacts): Finding[] {
   });
 }
 
-export const groupManaged: FormerCheck = (look) => {
-  const { cib, situation } = registeredCluster(look);
+export const groupManaged: FormerCheck = (facts) => {
+  const { cib, situation } = registeredCluster(facts);
   const isSetUnmanaged = (id: string) => {
     const resource = findResource(cib, id);
     const meta = resource ? valuesOf(resource, 'meta_attributes') : {};
@@ -85,40 +85,40 @@ export const fencingDevices: FormerCheck = (look, successor) => {
 
 export const fencingHistory: FormerCheck = (look, successor) => successor(withSituation(look, { failures: [] }));
 
-function withSituation(look: CheckFacts, changes: Partial<Situation>): CheckFacts {
-  const cluster = clusterOrSkip(look);
-  return { ...look, cluster: { known: { ...cluster, situation: { ...cluster.situation, ...changes } } } };
+function withSituation(facts: CheckFacts, changes: Partial<Situation>): CheckFacts {
+  const cluster = clusterOrSkip(facts);
+  return { ...facts, cluster: { known: { ...cluster, situation: { ...cluster.situation, ...changes } } } };
 }
 
-export const storageWritable: FormerCheck = (look, successor) => {
-  const storage = storageOrSkip(look);
-  const finding = successor({ ...look, storage: { known: { ...storage, mode: 0o755 } } });
+export const storageWritable: FormerCheck = (facts, successor) => {
+  const storage = storageOrSkip(facts);
+  const finding = successor({ ...facts, storage: { known: { ...storage, mode: 0o755 } } });
   return storage.writable ? ok('writable for root') : finding;
 };
 
-export const dataPaths: FormerCheck = (look, successor) => {
-  const { manifest } = storageOrSkip(look);
+export const dataPaths: FormerCheck = (facts, successor) => {
+  const { manifest } = storageOrSkip(facts);
   if (!manifest) throw new NotApplicable('there is no data set');
-  return successor({ ...look, localSet: manifest.set });
+  return successor({ ...facts, localSet: manifest.set });
 };
 
-export const hostsEntry: FormerCheck = (look, successor) => {
-  const { ip, hostname } = settingsOrSkip(look);
-  const names = valueOrSkip(look.names);
-  const finding = successor({ ...look, names: { known: { ...names, lost: [] } } });
+export const hostsEntry: FormerCheck = (facts, successor) => {
+  const { ip, hostname } = settingsOrSkip(facts);
+  const names = valueOrSkip(facts.names);
+  const finding = successor({ ...facts, names: { known: { ...names, lost: [] } } });
   const isMissing = hostname !== undefined && !addressesOfName(names.hosts, hostname).some((one) => sameIp(one, ip));
   if (finding.severity === 'ok' && isMissing) throw new NotApplicable('on the management node, see names-resolution');
   return finding;
 };
 
-export const cfglocEngine: FormerCheck = (look, successor) => {
-  settingsOrSkip(look);
-  return successor({ ...look, cfgloc: { known: { ...valueOrSkip(look.cfgloc), host: undefined } } });
+export const cfglocEngine: FormerCheck = (facts, successor) => {
+  settingsOrSkip(facts);
+  return successor({ ...facts, cfgloc: { known: { ...valueOrSkip(facts.cfgloc), host: undefined } } });
 };
 
-export const cfglocHost: FormerCheck = (look, successor) => {
-  const { database } = settingsOrSkip(look);
-  const { host } = valueOrSkip(look.cfgloc);
+export const cfglocHost: FormerCheck = (facts, successor) => {
+  const { database } = settingsOrSkip(facts);
+  const { host } = valueOrSkip(facts.cfgloc);
   if (host === undefined) throw new NotApplicable('cfgloc names no server');
-  return successor({ ...look, cfgloc: { known: { engine: database, word: '', host } } });
+  return successor({ ...facts, cfgloc: { known: { engine: database, word: '', host } } });
 };

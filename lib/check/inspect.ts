@@ -78,9 +78,9 @@ export function gatherSiteFacts(): Promise<CheckFacts> {
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */
-export function inspect(look: CheckFacts): CheckResult[] {
+export function inspect(facts: CheckFacts): CheckResult[] {
   return Object.entries(checkGroups).flatMap(([group, [, checks]]) =>
-    checks.map(({ id, title, judge }) => ({ ...findingOf(judge, look), id, group, title })),
+    checks.map(({ id, title, judge }) => ({ ...findingOf(judge, facts), id, group, title })),
   );
 }
 
@@ -93,9 +93,9 @@ export function checkNamed(id: string): Check<CheckFacts> {
 }
 
 /** Runs one check. An exception becomes a `skipped` or `unknown` finding. */
-export function findingOf(judge: Check<CheckFacts>['judge'], look: CheckFacts): Finding {
+export function findingOf(judge: Check<CheckFacts>['judge'], facts: CheckFacts): Finding {
   try {
-    return judge(look);
+    return judge(facts);
   } catch (error) {
     return { severity: error instanceof NotApplicable ? 'skipped' : 'unknown', evidence: messageOf(error) };
   }

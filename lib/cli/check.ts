@@ -17,11 +17,11 @@ export function addCheckCommand(program: Command): void {
   const description = 'check this node, the cluster and the shared data; changes nothing';
   addReadOnlyCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
     await awaitJoin((text) => process.stderr.write(`xcatha-setup: ${text}\n`));
-    const look = await gatherSiteFacts();
-    const results = inspect(look);
+    const facts = await gatherSiteFacts();
+    const results = inspect(facts);
     const terminal = standardTerminal(process.stdout, process.env);
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
-    print(json ? resultsAsJson(results, look) : describeResults(withAdvice(results, look), terminal, shown));
+    print(json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown));
     return exitCodeOf(results.map(({ severity }) => severity));
   });
 }
@@ -90,8 +90,8 @@ function summary(results: readonly Row[], terminal: Terminal): string {
 }
 
 /** Formats the results as a JSON array, with the aliases last. The keys and their order must not change. */
-export function resultsAsJson(results: readonly CheckResult[], look: CheckFacts): string {
-  const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(look)];
+export function resultsAsJson(results: readonly CheckResult[], facts: CheckFacts): string {
+  const all: (Omit<CheckResult, 'title'> & { replacedBy?: readonly string[] })[] = [...results, ...checkAliases(facts)];
   const keys = ['id', 'group', 'state', 'evidence', 'advice', 'replacedBy'];
-  return `${JSON.stringify(withAdvice(all, look), keys, 2)}\n`;
+  return `${JSON.stringify(withAdvice(all, facts), keys, 2)}\n`;
 }

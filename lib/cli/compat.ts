@@ -37,16 +37,16 @@ const aliases: { checks: Record<string, CheckAlias>; steps: Record<string, StepA
     'data-detached': ['data', ['data-attached'], former.onPassiveNode],
     'nodes-joined': ['nodes', ['group-nodes'], joinedFinding],
     'nodes-set': ['nodes', ['nodes-agree'], setsFinding],
-    'nodes-xcat-version': ['nodes', ['nodes-versions'], (look) => versionFinding(look, 'xcatVersion')],
-    'nodes-distribution': ['nodes', ['nodes-versions'], (look) => versionFinding(look, 'distribution')],
-    'nodes-database-version': ['nodes', ['nodes-versions'], (look) => versionFinding(look, 'databaseVersion')],
+    'nodes-xcat-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'xcatVersion')],
+    'nodes-distribution': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'distribution')],
+    'nodes-database-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'databaseVersion')],
     'vip-absent': ['network', ['vip-held'], former.onPassiveNode],
     'hosts-vip': ['names', ['names-resolution'], former.hostsEntry],
     'cfgloc-engine': ['database', ['database-cfgloc'], former.cfglocEngine],
     'cfgloc-host': ['database', ['database-cfgloc'], former.cfglocHost],
-    'site-master': ['xcat', ['tables-address'], (look) => siteFinding(look, 'master')],
-    'site-nameservers': ['xcat', ['tables-address'], (look) => siteFinding(look, 'nameservers')],
-    'site-dhcpinterfaces': ['xcat', ['tables-address'], (look) => siteFinding(look, 'dhcpinterfaces')],
+    'site-master': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'master')],
+    'site-nameservers': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'nameservers')],
+    'site-dhcpinterfaces': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'dhcpinterfaces')],
     'networks-tftpserver': ['xcat', ['tables-address'], columns('networks', 'tftpserver')],
     'networks-servers': ['xcat', ['tables-address'], columns('networks', 'dhcpserver', 'nameservers')],
     'noderes-servers': ['xcat', ['tables-address'], columns('noderes', 'xcatmaster', 'tftpserver', 'nfsserver')],
@@ -60,16 +60,16 @@ const aliases: { checks: Record<string, CheckAlias>; steps: Record<string, StepA
 };
 
 function columns(table: string, ...names: string[]): former.FormerCheck {
-  return (look) => attributesFinding(look, (wrong) => wrong.table === table && names.includes(wrong.attribute));
+  return (facts) => attributesFinding(facts, (wrong) => wrong.table === table && names.includes(wrong.attribute));
 }
 
 /** Returns the results of the replaced checks. An exception in a check becomes its finding. */
 export function checkAliases(
-  look: CheckFacts,
+  facts: CheckFacts,
 ): (Omit<CheckResult, 'title'> & { readonly replacedBy: readonly string[] })[] {
   return Object.entries(aliases.checks).map(([id, [group, replacedBy, judge]]) => {
     const successor = checkNamed(replacedBy[0]);
-    return { ...findingOf(() => judge(look, successor.judge), look), id, group, replacedBy };
+    return { ...findingOf(() => judge(facts, successor.judge), facts), id, group, replacedBy };
   });
 }
 

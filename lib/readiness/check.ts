@@ -19,9 +19,10 @@ export function verdictQuestions(site: SiteQuestions, deadline: Deadline) {
 export const readinessCheck: Check<Answers<ReturnType<typeof verdictQuestions>>> = check(
   'nodes-ready',
   'the passive node has passed its readiness test',
-  (look) => {
-    if (look.readiness.length === 0) throw new NotApplicable('no node is passive, or the management node does not run');
-    return mergeFindings(...look.readiness.map(verdictFinding));
+  (facts) => {
+    if (facts.readiness.length === 0)
+      throw new NotApplicable('no node is passive, or the management node does not run');
+    return mergeFindings(...facts.readiness.map(verdictFinding));
   },
 );
 

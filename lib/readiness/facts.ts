@@ -54,7 +54,7 @@ export function readinessQuestions(
   settings: Settings,
   deadline: Deadline,
 ) {
-  const ofNeeds = <T>(look: (needs: Needs) => T | Promise<T>) => fact(() => look(needsOrSkip(exchanged)));
+  const ofNeeds = <T>(gather: (needs: Needs) => T | Promise<T>) => fact(() => gather(needsOrSkip(exchanged)));
   return {
     exchanged: once(() => exchanged),
     needs: ofNeeds((needs) => needs),

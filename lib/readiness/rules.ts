@@ -16,11 +16,11 @@ import { timerAdvice } from './verdict';
  * The rules that only the readiness test has: they compare a passive node with what the active one runs now. Each returns what is wrong.
  * Those named nodes-* judge the present state, where the check of that name judges what the nodes recorded at their set-up.
  */
-export const readinessRules: Readonly<Record<string, (look: ReadinessFacts) => Finding[]>> = {
+export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => Finding[]>> = {
   'standby-units': unitFindings,
   'standby-programs': programFindings,
-  'standby-web-server': (look) => {
-    const found = valueOrSkip(look.webServerError);
+  'standby-web-server': (facts) => {
+    const found = valueOrSkip(facts.webServerError);
     return found
       ? [
           problem(
@@ -28,43 +28,43 @@ export const readinessRules: Readonly<Record<string, (look: ReadinessFacts) => F
             `correct it until ${found.command} succeeds`,
           ),
         ]
-      : valueOrSkip(look.webFaults);
+      : valueOrSkip(facts.webFaults);
   },
-  'standby-gateway': (look) => valueOrSkip(look.gatewayFaults),
-  'standby-modules': (look) => {
-    const failure = valueOrSkip(look.moduleFailure);
+  'standby-gateway': (facts) => valueOrSkip(facts.gatewayFaults),
+  'standby-modules': (facts) => {
+    const failure = valueOrSkip(facts.moduleFailure);
     return failure
       ? [problem(`xcatd cannot load the Perl module ${failure.name}: ${failure.error}`, 'install its package')]
       : [];
   },
-  'standby-locales': (look) =>
-    valueOrSkip(look.missingLocales).map((locale) =>
+  'standby-locales': (facts) =>
+    valueOrSkip(facts.missingLocales).map((locale) =>
       problem(
         `PostgreSQL needs the locale ${locale}, which is not installed`,
         'generate it (locale-gen), or install its glibc-langpack',
       ),
     ),
-  'standby-paths': (look) =>
-    valueOrSkip(look.missingPaths).map(({ unit, path }) =>
+  'standby-paths': (facts) =>
+    valueOrSkip(facts.missingPaths).map(({ unit, path }) =>
       problem(
         `the configuration of ${unit} names ${path}, which is neither shared nor on this node`,
-        `run xcatha-setup on ${look.exchanged.activeNode} to share it; if its plan does not, copy it from there with its owner`,
+        `run xcatha-setup on ${facts.exchanged.activeNode} to share it; if its plan does not, copy it from there with its owner`,
       ),
     ),
   'standby-accounts': accountFindings,
   'standby-ports': portFindings,
-  'standby-firewall': (look) => {
-    const { activeNode, blocked } = look.exchanged;
+  'standby-firewall': (facts) => {
+    const { activeNode, blocked } = facts.exchanged;
     if (blocked.length === 0) return [];
     // As text, which a node with an earlier release can show.
     const advice =
-      valueIfKnown(look.firewalld)?.commands.join('; ') ||
+      valueIfKnown(facts.firewalld)?.commands.join('; ') ||
       `let in the compute nodes, and ${activeNode}, which sends the test packets`;
     return [problem(`the firewall blocks ${portsText(blocked)}`, advice)];
   },
-  'standby-link': (look) => [interfaceFinding(settingsOrSkip(look), valueOrSkip(look.link)) ?? []].flat(),
-  'standby-mount': (look) => {
-    const { agents, devices, types } = valueOrSkip(look.mountNeeds);
+  'standby-link': (facts) => [interfaceFinding(settingsOrSkip(facts), valueOrSkip(facts.link)) ?? []].flat(),
+  'standby-mount': (facts) => {
+    const { agents, devices, types } = valueOrSkip(facts.mountNeeds);
     return [
       ...agents.map((agent) => problem(`the resource agent ${agent} is missing`, 'install its package')),
       ...devices.map((device) =>
@@ -88,26 +88,26 @@ export const readinessRules: Readonly<Record<string, (look: ReadinessFacts) => F
     const evidence = `the test is incomplete, because ${activeNode} has not answered for ${ageText(unansweredSeconds)}`;
     return [warning(evidence, timerAdvice(activeNode))];
   },
-  'nodes-versions': (look) =>
-    versionProblems(valueOrSkip(look.versions), valueOrSkip(look.needs).versions, look.exchanged.activeNode),
+  'nodes-versions': (facts) =>
+    versionProblems(valueOrSkip(facts.versions), valueOrSkip(facts.needs).versions, facts.exchanged.activeNode),
   'nodes-accounts': ownerFindings,
   'nodes-interfaces': tableInterfaceFindings,
 };
 
 /** The services to judge: not those that services-installed reports, nor a console server that the other one replaces here. */
-function servicesHere(look: ReadinessFacts): NeededService[] {
-  const missing = valueIfKnown(look.roleServices)?.missing ?? [];
-  const isReplaced = ({ name }: NeededService) => isConsoleServer(name) && !look.consoleServers.includes(name);
-  return valueOrSkip(look.needs).services.filter(
+function servicesHere(facts: ReadinessFacts): NeededService[] {
+  const missing = valueIfKnown(facts.roleServices)?.missing ?? [];
+  const isReplaced = ({ name }: NeededService) => isConsoleServer(name) && !facts.consoleServers.includes(name);
+  return valueOrSkip(facts.needs).services.filter(
     (one) => !missing.some(({ name }) => name === one.name) && !isReplaced(one),
   );
 }
 
-function unitFindings(look: ReadinessFacts): Finding[] {
-  const needed = servicesHere(look).flatMap(({ units }) => units);
+function unitFindings(facts: ReadinessFacts): Finding[] {
+  const needed = servicesHere(facts).flatMap(({ units }) => units);
   const units = [
-    ...valueOrSkip(look.neededUnits).filter(({ name }) => needed.includes(name)),
-    ...valueOrSkip(look.followingUnits),
+    ...valueOrSkip(facts.neededUnits).filter(({ name }) => needed.includes(name)),
+    ...valueOrSkip(facts.followingUnits),
   ];
   return units
     .filter(({ installed }) => !installed)
@@ -119,19 +119,19 @@ function unitFindings(look: ReadinessFacts): Finding[] {
     );
 }
 
-function programFindings(look: ReadinessFacts): Finding[] {
-  const names = servicesHere(look).map(({ name }) => name);
-  return valueOrSkip(look.programFaults)
+function programFindings(facts: ReadinessFacts): Finding[] {
+  const names = servicesHere(facts).map(({ name }) => name);
+  return valueOrSkip(facts.programFaults)
     .filter(({ service }) => names.includes(service))
     .map(({ service, fault }) =>
-      problem(`${service} cannot start: ${fault}`, `install the packages that ${look.exchanged.activeNode} has`),
+      problem(`${service} cannot start: ${fault}`, `install the packages that ${facts.exchanged.activeNode} has`),
     );
 }
 
 /** Only the names must exist. UIDs and GIDs may differ, because a start changes the owner of the DNS, DHCP and database files. */
-function accountFindings(look: ReadinessFacts): Finding[] {
-  const accounts = valueOrSkip(look.accounts);
-  return servicesHere(look).flatMap((service) => {
+function accountFindings(facts: ReadinessFacts): Finding[] {
+  const accounts = valueOrSkip(facts.accounts);
+  return servicesHere(facts).flatMap((service) => {
     const missing = [
       ...service.users.filter((name) => !(name in accounts.users)).map((name) => `the user ${name}`),
       ...service.groups.filter((name) => !(name in accounts.groups)).map((name) => `the group ${name}`),
@@ -141,16 +141,16 @@ function accountFindings(look: ReadinessFacts): Finding[] {
 }
 
 /** Reports processes that hold a needed port. The management node's own units and in.tftpd do not count, since a start stops them. */
-function portFindings(look: ReadinessFacts): Finding[] {
-  const { nic } = settingsOrSkip(look);
-  const own = valueOrSkip(look.units).map(({ unit }) => unit);
-  const holders = valueOrSkip(look.portHolders).filter(
+function portFindings(facts: ReadinessFacts): Finding[] {
+  const { nic } = settingsOrSkip(facts);
+  const own = valueOrSkip(facts.units).map(({ unit }) => unit);
+  const holders = valueOrSkip(facts.portHolders).filter(
     (holder) => !own.includes(holder.unit ?? '') && holder.program !== 'in.tftpd' && (holder.nic ?? nic) === nic,
   );
   return holders.flatMap((holder) => {
     const collides = ({ address }: { readonly address: string }) =>
       [address, holder.address].includes('*') || address === holder.address;
-    const service = valueOrSkip(look.needs).services.find(({ sockets }) =>
+    const service = valueOrSkip(facts.needs).services.find(({ sockets }) =>
       sockets.some((one) => isSamePort(one, holder) && collides(one)),
     );
     if (!service) return [];
@@ -159,26 +159,26 @@ function portFindings(look: ReadinessFacts): Finding[] {
   });
 }
 
-function ownerFindings(look: ReadinessFacts): Finding[] {
-  const { owners } = valueOrSkip(look.needs);
+function ownerFindings(facts: ReadinessFacts): Finding[] {
+  const { owners } = valueOrSkip(facts.needs);
   if (!owners) return [];
   const nodes = [
-    { node: look.exchanged.activeNode, accounts: owners.accounts },
-    { node: clusterOrSkip(look).node, accounts: valueOrSkip(look.accounts) },
+    { node: facts.exchanged.activeNode, accounts: owners.accounts },
+    { node: clusterOrSkip(facts).node, accounts: valueOrSkip(facts.accounts) },
   ];
-  return accountDifferences(owners, nodes, settingsOrSkip(look).directory).map(({ text, advice }) =>
+  return accountDifferences(owners, nodes, settingsOrSkip(facts).directory).map(({ text, advice }) =>
     warning(text, advice),
   );
 }
 
 /** An interface that the active node lacks too makes no difference in a failover. */
-function tableInterfaceFindings(look: ReadinessFacts): Finding[] {
-  const { interfaces, addresses } = valueOrSkip(look.needs);
+function tableInterfaceFindings(facts: ReadinessFacts): Finding[] {
+  const { interfaces, addresses } = valueOrSkip(facts.needs);
   if (!interfaces) return [];
-  const { hostname, ip } = settingsOrSkip(look);
-  const { node } = clusterOrSkip(look);
-  const active = { node: look.exchanged.activeNode, addresses };
-  const own = { node, addresses: valueOrSkip(look.addresses).filter(({ nic }) => !look.linksDown.includes(nic)) };
+  const { hostname, ip } = settingsOrSkip(facts);
+  const { node } = clusterOrSkip(facts);
+  const active = { node: facts.exchanged.activeNode, addresses };
+  const own = { node, addresses: valueOrSkip(facts.addresses).filter(({ nic }) => !facts.linksDown.includes(nic)) };
   const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname, ip).map(({ text }) => text);
   return interfaceDifferences(interfaces, [active, own], hostname, ip)
     .filter(({ text }) => text.includes(`on ${node}`) && !anyway.includes(text))

@@ -30,20 +30,20 @@ export function valueIfKnown<T>(fact: Fact<T>): T | undefined {
   return 'known' in fact ? fact.known : undefined;
 }
 
-/** Returns a function that runs `look` on its first call and caches the result. */
-export function once<T>(look: () => T | Promise<T>): () => Promise<T> {
+/** Returns a function that runs `gather` on its first call and caches the result. */
+export function once<T>(gather: () => T | Promise<T>): () => Promise<T> {
   let answer: Promise<T> | undefined;
   return () => {
-    answer ??= Promise.resolve().then(look);
+    answer ??= Promise.resolve().then(gather);
     return answer;
   };
 }
 
 /** Like `once`, but returns a Fact: an error becomes the reason why the value is not known. Never throws. */
-export function fact<T>(look: () => T | Promise<T>): () => Promise<Fact<T>> {
+export function fact<T>(gather: () => T | Promise<T>): () => Promise<Fact<T>> {
   return once(async () => {
     try {
-      return { known: await look() };
+      return { known: await gather() };
     } catch (error) {
       return {
         why: messageOf(error),

@@ -361,25 +361,25 @@ export function factWrappers({
   readonly settings: () => Promise<Settings | undefined>;
   readonly storage: () => Promise<Fact<StorageFacts>>;
 }) {
-  const ofSetup = <T>(look: (settings: Settings) => T | Promise<T>) =>
-    fact(async () => look(settingsOrSkip({ settings: await settings() })));
+  const ofSetup = <T>(gather: (settings: Settings) => T | Promise<T>) =>
+    fact(async () => gather(settingsOrSkip({ settings: await settings() })));
   /**
    * Skipped on the active node while the storage hangs, so that no second child blocks on it. `directory`: the shared directory, if it
    * holds xCAT's files.
    */
-  const ofXcat = <T>(look: (database: DatabaseEngine, directory: string | undefined) => T | Promise<T>) =>
+  const ofXcat = <T>(gather: (database: DatabaseEngine, directory: string | undefined) => T | Promise<T>) =>
     fact(async () => {
       const own = await settings();
       const facts = own && (await storage());
       if (facts && 'why' in facts && (await role()) === 'active') throw new NotApplicable(storageSilent);
-      return look(own?.database ?? 'sqlite', facts && valueIfKnown(facts)?.manifest ? own.directory : undefined);
+      return gather(own?.database ?? 'sqlite', facts && valueIfKnown(facts)?.manifest ? own.directory : undefined);
     });
   /** Before the set-up the data is on the node's own disk. */
-  const ofData: typeof ofXcat = (look) =>
+  const ofData: typeof ofXcat = (gather) =>
     ofXcat(async (database, directory) => {
       const own = await settings();
       if (own) storageOrSkip({ settings: own, storage: await storage(), cluster: await cluster(), role: await role() });
-      return look(database, directory);
+      return gather(database, directory);
     });
   return { ofSetup, ofXcat, ofData };
 }
@@ -450,11 +450,11 @@ const notActive = 'this node is not the management node';
 const storageSilent = 'the shared directory does not answer, see storage-answers';
 
 /** Returns the facts of the shared directory. Skips the check if it is mounted on the other node only, or does not answer. */
-export function storageOrSkip(look: Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>): StorageFacts {
-  settingsOrSkip(look);
-  const storage = valueIfKnown(look.storage);
+export function storageOrSkip(facts: Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>): StorageFacts {
+  settingsOrSkip(facts);
+  const storage = valueIfKnown(facts.storage);
   if (!storage) throw new NotApplicable(storageSilent);
-  if (isMountedElsewhere(look)) throw new NotApplicable('the cluster mounts it where the management node runs');
+  if (isMountedElsewhere(facts)) throw new NotApplicable('the cluster mounts it where the management node runs');
   return storage;
 }
 
@@ -478,35 +478,35 @@ export function clusterOrSkip({ cluster }: Facts): Cluster {
 }
 
 /** Returns the cluster. Skips the check unless the group is registered. */
-export function registeredCluster(look: Facts): Cluster {
-  const cluster = clusterOrSkip(look);
+export function registeredCluster(facts: Facts): Cluster {
+  const cluster = clusterOrSkip(facts);
   if (cluster.situation.resources.length > 0) return cluster;
   throw new NotApplicable('the group g-xcat is not registered');
 }
 
 /** The obstacles to a takeover by the passive nodes that this check reports. */
-export function obstaclesFor(id: string, look: Facts): Obstacle[] {
-  const cluster = clusterOrSkip(look);
-  const { forecast } = look;
+export function obstaclesFor(id: string, facts: Facts): Obstacle[] {
+  const cluster = clusterOrSkip(facts);
+  const { forecast } = facts;
   const all = forecast ? passiveNodes(cluster).flatMap((node) => takeoverObstacles(cluster, forecast, node)) : [];
   return all.filter((obstacle) => obstacle.id === id);
 }
 
 /** Whether this node is active rather than passive. Skips the check if it is neither, or the group is starting or stopping here. */
-export function isActive(look: Facts): boolean {
-  if (look.role === 'active') {
-    const cluster = valueIfKnown(look.cluster);
+export function isActive(facts: Facts): boolean {
+  if (facts.role === 'active') {
+    const cluster = valueIfKnown(facts.cluster);
     if (cluster && isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
-  } else if (look.role === 'plain') {
-    settingsOrSkip(look);
-    requireFinished(look);
-    registeredCluster(look);
+  } else if (facts.role === 'plain') {
+    settingsOrSkip(facts);
+    requireFinished(facts);
+    registeredCluster(facts);
   }
-  return look.role === 'active';
+  return facts.role === 'active';
 }
 
-export function requireActive(look: Facts): void {
-  if (!isActive(look)) throw new NotApplicable(notActive);
+export function requireActive(facts: Facts): void {
+  if (!isActive(facts)) throw new NotApplicable(notActive);
 }
 
 /** Skips the check during an unfinished set-up, which setup-finished reports. */
@@ -544,7 +544,7 @@ export interface Check<Known = Facts> {
   readonly id: string;
   /** What is true when the check passes. */
   readonly title: string;
-  readonly judge: (look: Known) => Finding;
+  readonly judge: (facts: Known) => Finding;
 }
 
 export function check<Known = Facts>(id: string, title: string, judge: Check<Known>['judge']): Check<Known> {

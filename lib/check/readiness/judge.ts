@@ -27,7 +27,7 @@ const checks = [
 const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
 
 export type TestFacts = CheckFacts & ReadinessFacts;
-type Rule = (look: TestFacts) => Finding[];
+type Rule = (facts: TestFacts) => Finding[];
 type Questions = { readonly [Name in keyof TestFacts]: () => Promise<TestFacts[Name]> };
 
 const rules: readonly (readonly [id: string, rule: Rule])[] = [
@@ -38,13 +38,13 @@ const rules: readonly (readonly [id: string, rule: Rule])[] = [
 ];
 
 /** The other nodes cannot see this node's handler, or its host name. */
-function ownPromotion(look: TestFacts): Finding[] {
-  const cluster = valueIfKnown(look.cluster);
+function ownPromotion(facts: TestFacts): Finding[] {
+  const cluster = valueIfKnown(facts.cluster);
   return cluster ? promotionObstacles(cluster, cluster.node) : [];
 }
 
 function ofCheck({ id, judge }: Check<CheckFacts>, counted: readonly Finding['severity'][]): [id: string, rule: Rule] {
-  return [id, (look) => [judge(look)].filter(({ severity }) => counted.includes(severity))];
+  return [id, (facts) => [judge(facts)].filter(({ severity }) => counted.includes(severity))];
 }
 
 /** Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. */
@@ -69,7 +69,7 @@ class Unanswered extends Error {
  * A rule is a pure function, so it is simply run again after each missing fact has been fetched.
  */
 async function evaluateRule(rule: Rule, questions: Questions, answers: Map<PropertyKey, unknown>): Promise<Finding[]> {
-  const look = new Proxy({} as TestFacts, {
+  const facts = new Proxy({} as TestFacts, {
     get(_target, name: keyof TestFacts) {
       if (answers.has(name)) return answers.get(name);
       throw new Unanswered(name);
@@ -77,7 +77,7 @@ async function evaluateRule(rule: Rule, questions: Questions, answers: Map<Prope
   });
   for (;;) {
     try {
-      return rule(look);
+      return rule(facts);
     } catch (error) {
       if (error instanceof NotApplicable) return [];
       if (!(error instanceof Unanswered))

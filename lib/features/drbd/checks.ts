@@ -35,8 +35,8 @@ type Known = Facts & Answers<ReturnType<typeof drbdQuestions>>;
 
 /** Checks of the DRBD resources under the shared directory, whether xcatha or the site configured them. */
 export const drbdChecks: readonly Check<Known>[] = [
-  check('drbd-replication', 'both DRBD copies are connected and up to date', (look) => {
-    const cluster = replicatedCluster(look);
+  check('drbd-replication', 'both DRBD copies are connected and up to date', (facts) => {
+    const cluster = replicatedCluster(facts);
     const { activeNode } = cluster.situation;
     const states = cluster.replications.map((one) => ok(replicationText(replicationReport(cluster, one))));
     const finding = mergeFindings(...states, ...replicaNodes(cluster).map((node) => copyFinding(cluster, node)));
@@ -44,8 +44,8 @@ export const drbdChecks: readonly Check<Known>[] = [
     if (finding.severity !== 'problem' || activeNode === undefined || !isStuck) return finding;
     return { ...finding, evidence: `the management node cannot fail over: ${finding.evidence}` };
   }),
-  check('drbd-settings', 'DRBD is configured so that a failover loses no write', (look) => {
-    const cluster = replicatedCluster(look);
+  check('drbd-settings', 'DRBD is configured so that a failover loses no write', (facts) => {
+    const cluster = replicatedCluster(facts);
     const findings = cluster.replications.flatMap((replication) => {
       const { resource, clone } = replication;
       const configuration = valueOrSkip(replication.configuration);
@@ -53,15 +53,15 @@ export const drbdChecks: readonly Check<Known>[] = [
         ...dataFindings(resource, configuration.options, cluster.cib),
         ...fencingFindings(cluster, replication, configuration),
         ...stallFindings(resource, configuration.options, cluster.cib),
-        ...(clone ? cloneFindings(valueOrSkip(look.drbdStartsAtBoot), cluster.cib, clone) : []),
+        ...(clone ? cloneFindings(valueOrSkip(facts.drbdStartsAtBoot), cluster.cib, clone) : []),
       ];
     });
     return mergeFindings(ok('protocol C, with fencing'), ...findings);
   }),
 ];
 
-function replicatedCluster(look: Known): Cluster {
-  const cluster = registeredCluster(look);
+function replicatedCluster(facts: Known): Cluster {
+  const cluster = registeredCluster(facts);
   if (cluster.replications.length > 0) return cluster;
   throw new NotApplicable('the group does not depend on DRBD');
 }

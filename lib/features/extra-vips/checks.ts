@@ -30,23 +30,23 @@ export function extraVipQuestions(site: SiteQuestions, deadline: Deadline) {
 type Known = Facts & Answers<ReturnType<typeof extraVipQuestions>>;
 
 export const extraVipChecks: readonly Check<Known>[] = [
-  check('extra-vips', 'further virtual addresses follow the management node, and this node can carry them', (look) => {
-    const { extraVips } = settingsOrSkip(look);
+  check('extra-vips', 'further virtual addresses follow the management node, and this node can carry them', (facts) => {
+    const { extraVips } = settingsOrSkip(facts);
     if (extraVips.length === 0) return ok('none is configured');
-    return mergeFindings(...extraVips.map((address) => addressFinding(address, look)), ...colocationFindings(look));
+    return mergeFindings(...extraVips.map((address) => addressFinding(address, facts)), ...colocationFindings(facts));
   }),
 ];
 
-function addressFinding(address: VirtualAddress, look: Known): Finding {
+function addressFinding(address: VirtualAddress, facts: Known): Finding {
   const { ip, nic, prefix } = address;
-  const held = valueOrSkip(look.addresses);
+  const held = valueOrSkip(facts.addresses);
   const places = held.filter((other) => other.ip === ip);
-  const { link, bootFiles = [] } = valueOrSkip(look.extraVips).find((one) => one.ip === ip) ?? {};
+  const { link, bootFiles = [] } = valueOrSkip(facts.extraVips).find((one) => one.ip === ip) ?? {};
   const obstacle = interfaceFinding(address, link) ?? bootAddressFinding(ip, bootFiles);
   if (obstacle) return obstacle;
   if ((nic === undefined || prefix === undefined) && !ownAddressBeside(address, held))
     return problem(`this node has no address in the network of ${ip}`, 'add one, or the address cannot start here');
-  if (isActive(look)) {
+  if (isActive(facts)) {
     if (places.length > 0) return ok(placesText(places));
     return problem(`${ip} is on no interface of this node`, 'crm_mon -1rf shows why its resource is stopped');
   }
@@ -54,8 +54,8 @@ function addressFinding(address: VirtualAddress, look: Known): Finding {
   return problem(placesText(places), 'only the active node may have it: remove it here with ip address delete');
 }
 
-function colocationFindings(look: Known): Finding[] {
-  const cib = valueIfKnown(look.cluster)?.cib;
+function colocationFindings(facts: Known): Finding[] {
+  const cib = valueIfKnown(facts.cluster)?.cib;
   const loose = cib ? registeredExtraVips(cib).filter(({ id }) => isAddressId(id) && !isColocated(cib, id)) : [];
   return loose.map(({ id }) =>
     problem(`${id} is not colocated with ${vip.name}, so it may run on the passive node`, 'run xcatha-setup again'),

@@ -33,15 +33,15 @@ export function unitQuestions(site: SiteQuestions, deadline: Deadline) {
 type Known = Facts & Answers<ReturnType<typeof unitQuestions>>;
 
 export const unitChecks: readonly Check<Known>[] = [
-  check('site-units', "the site's own units run with the management node only", (look) => {
-    settingsOrSkip(look);
-    const cluster = registeredCluster(look);
+  check('site-units', "the site's own units run with the management node only", (facts) => {
+    settingsOrSkip(facts);
+    const cluster = registeredCluster(facts);
     const states = unitStates(cluster.cib, cluster.situation);
     if (states.length === 0) throw new NotApplicable('none was given with --unit');
-    const isActiveNode = isActive(look);
+    const isActiveNode = isActive(facts);
     return mergeFindings(
-      ...valueOrSkip(look.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
-      ...valueOrSkip(look.starters).site.flatMap((starters) => starterFindings(starters, isActiveNode)),
+      ...valueOrSkip(facts.siteUnits).map((unit) => localFinding(unit, isActiveNode)),
+      ...valueOrSkip(facts.starters).site.flatMap((starters) => starterFindings(starters, isActiveNode)),
       ...states.map((state) => constraintFinding(cluster.cib, state)),
       ...unitFindings(cluster),
     );

@@ -11,9 +11,9 @@ const namedLimit = 8;
 
 /** Compares what the management node depends on and what does not move with it. */
 export const localStateChecks: readonly Check<ComparisonFacts>[] = [
-  check('nodes-reporting', 'this node reports its local files to the other nodes', (look) => {
-    requireFinished(look);
-    const { timerRuns, own } = valueOrSkip(look.comparison);
+  check('nodes-reporting', 'this node reports its local files to the other nodes', (facts) => {
+    requireFinished(facts);
+    const { timerRuns, own } = valueOrSkip(facts.comparison);
     if (!timerRuns) return warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
     const { sources, omitted } = own.scope;
     if (!omitted) return ok(`${compareTimer} runs`);
@@ -42,24 +42,24 @@ interface FileKind {
 
 function differenceChecks(counted: Counted): Check<ComparisonFacts>[] {
   return [
-    check('nodes-synclists', 'the sources of the synclists are the same on all nodes', (look) =>
-      compareFiles(look, counted, {
+    check('nodes-synclists', 'the sources of the synclists are the same on all nodes', (facts) =>
+      compareFiles(facts, counted, {
         kind: 'synclists',
         afterFailover: "updatenode -F and packimage would distribute the other node's files",
         now: 'updatenode -F and packimage cannot distribute the files that it lacks',
         advice: 'make them equal, or keep the sources in /install',
       }),
     ),
-    check('nodes-plugins', "xCAT's plugins are the same on all nodes", (look) =>
-      compareFiles(look, counted, {
+    check('nodes-plugins', "xCAT's plugins are the same on all nodes", (facts) =>
+      compareFiles(facts, counted, {
         kind: 'plugins',
         afterFailover: 'commands would be missing or behave differently',
         now: 'the commands of the plugins that it lacks are missing',
         advice: 'install the same files on all nodes',
       }),
     ),
-    check('nodes-credentials', "xCAT's other users have the same credentials on all nodes", (look) =>
-      compareFiles(look, counted, {
+    check('nodes-credentials', "xCAT's other users have the same credentials on all nodes", (facts) =>
+      compareFiles(facts, counted, {
         kind: 'credentials',
         label: (user) => `~${user}/.xcat`,
         afterFailover: 'xcatd may refuse that user',
@@ -67,22 +67,22 @@ function differenceChecks(counted: Counted): Check<ComparisonFacts>[] {
         advice: 'give the user an account and the same ~/.xcat on all nodes',
       }),
     ),
-    check('nodes-forwarding', 'IP forwarding is set alike on all nodes', (look) => compareForwarding(look, counted)),
+    check('nodes-forwarding', 'IP forwarding is set alike on all nodes', (facts) => compareForwarding(facts, counted)),
   ];
 }
 
 function compareFiles(
-  look: ComparisonFacts,
+  facts: ComparisonFacts,
   counted: Counted,
   { kind, label = (name) => name, afterFailover, now, advice }: FileKind,
 ): Finding {
-  return compareWithEach(look, (own, other) => {
+  return compareWithEach(facts, (own, other) => {
     if (own.version === 0 && kind !== 'plugins')
       throw new NotApplicable("the active node has not read xCAT's tables yet");
     if (!areComparable(own, other)) return { severity: 'skipped', evidence: `${other.node} has not compared them yet` };
     const here = own.digests[other.key]?.[kind] ?? {};
     const there = other.digests[own.key]?.[kind] ?? {};
-    const { node, situation } = clusterOrSkip(look);
+    const { node, situation } = clusterOrSkip(facts);
     const activeLacks = (name: string) =>
       (situation.activeNode === node && !(name in here)) || (situation.activeNode === other.node && !(name in there));
     const names = differing(here, there).filter((name) => counted === 'all' || !activeLacks(name));
@@ -100,9 +100,9 @@ function compareFiles(
   });
 }
 
-function compareForwarding(look: ComparisonFacts, counted: Counted): Finding {
-  return compareWithEach(look, (own, other) => {
-    const { node, situation } = clusterOrSkip(look);
+function compareForwarding(facts: ComparisonFacts, counted: Counted): Finding {
+  return compareWithEach(facts, (own, other) => {
+    const { node, situation } = clusterOrSkip(facts);
     const activeLacks = (name: string) => situation.activeNode === other.node && other.forwarding[name] === '0';
     const texts = differing(own.forwarding, other.forwarding)
       .filter((name) => counted === 'all' || !activeLacks(name))
@@ -114,13 +114,13 @@ function compareForwarding(look: ComparisonFacts, counted: Counted): Finding {
 }
 
 /** Adds the age of the other node's report to each finding. A stale report is no proof that the nodes agree. */
-function compareWithEach(look: ComparisonFacts, compare: (own: Report, other: NodeReport) => Finding): Finding {
-  const { own, others } = valueOrSkip(look.comparison);
+function compareWithEach(facts: ComparisonFacts, compare: (own: Report, other: NodeReport) => Finding): Finding {
+  const { own, others } = valueOrSkip(facts.comparison);
   if (others.length === 0)
     throw new NotApplicable('no other node has reported: it is offline, or not set up by this release');
   const findings = others.map((other): Finding => {
     const finding = compare(own, other);
-    const age = Math.max(0, look.now.getTime() / 1000 - other.at);
+    const age = Math.max(0, facts.now.getTime() / 1000 - other.at);
     const evidence = `${finding.evidence} (its report is ${ageText(age)} old)`;
     if (age < staleSeconds || finding.severity === 'warning') return { ...finding, evidence };
     return { severity: 'unknown', evidence, remedy: `run xcatha-setup check on ${other.node}` };

@@ -12,8 +12,8 @@ const earlyDays = 30;
 
 /** Checks of the certificates of xcatd and its clients. */
 export const certificateChecks: readonly Check[] = [
-  check('certificates-there', 'xcatd and root have certificates from the same CA', (look) => {
-    const all = valueOrSkip(look.certificates);
+  check('certificates-there', 'xcatd and root have certificates from the same CA', (facts) => {
+    const all = valueOrSkip(facts.certificates);
     const missing = ['server-cert.pem', 'client-cred.pem'].filter(
       (name) => !all.some(({ file }) => file.endsWith(name)),
     );
@@ -24,12 +24,12 @@ export const certificateChecks: readonly Check[] = [
             `not there: ${missing.join(' and ')}`,
             `restore them from a backup, or regenerate them: ${regenerate}`,
           ),
-      ...(all.some(({ trusted }) => trusted === false) ? [authorityFinding(look)] : []),
+      ...(all.some(({ trusted }) => trusted === false) ? [authorityFinding(facts)] : []),
     );
   }),
-  check('certificates-expiry', 'no certificate expires soon', (look) => {
-    const all = valueOrSkip(look.certificates);
-    const left = (one: CertificateFacts) => (one.expires.getTime() - look.now.getTime()) / dayMs;
+  check('certificates-expiry', 'no certificate expires soon', (facts) => {
+    const all = valueOrSkip(facts.certificates);
+    const left = (one: CertificateFacts) => (one.expires.getTime() - facts.now.getTime()) / dayMs;
     const soon = all.filter((one) => left(one) < earlyDays);
     const dayOf = (one: CertificateFacts) => `${one.file} on ${one.expires.toISOString().slice(0, 10)}`;
     if (soon.length === 0) return ok(all.map(dayOf).join(', '));
@@ -37,9 +37,9 @@ export const certificateChecks: readonly Check[] = [
     if (soon.some((one) => left(one) < 0)) return problem(`expired: ${soon.map(dayOf).join(', ')}`, advice);
     return warning(`expires: ${soon.map(dayOf).join(', ')}`, advice);
   }),
-  check('certificates-name', "xcatd's certificate has a name that xCAT's clients accept", (look) => {
-    const server = valueOrSkip(look.certificates).find(({ file }) => file.endsWith('/server-cert.pem'));
-    const { hostname } = settingsOrSkip(look);
+  check('certificates-name', "xcatd's certificate has a name that xCAT's clients accept", (facts) => {
+    const server = valueOrSkip(facts.certificates).find(({ file }) => file.endsWith('/server-cert.pem'));
+    const { hostname } = settingsOrSkip(facts);
     if (!server || hostname === undefined) throw new NotApplicable('there is no such certificate, or no virtual name');
     const short = hostname.split('.')[0] ?? hostname;
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
@@ -51,8 +51,8 @@ export const certificateChecks: readonly Check[] = [
 ];
 
 /** Whether all certificates are signed by xCAT's authority. */
-export function authorityFinding(look: Facts): Finding {
-  const all = valueOrSkip(look.certificates);
+export function authorityFinding(facts: Facts): Finding {
+  const all = valueOrSkip(facts.certificates);
   const authority = all.find(({ file }) => file.endsWith('/ca.pem'))?.file ?? '/etc/xcat/cert/ca.pem';
   if (all.every(({ trusted }) => trusted === undefined)) throw new NotApplicable(`${authority} is not there`);
   const strange = all.filter(({ trusted }) => trusted === false).map(({ file }) => file);

@@ -25,17 +25,17 @@ export const clusterChecks: readonly Check[] = [
     return ok(`Pacemaker ${situation.release ?? ''}, this node is ${node}`);
   }),
   // This runs even without an answer from the cluster: before Pacemaker 2.0.3, crm_mon has no output that xcatha can read.
-  check('cluster-release', 'Pacemaker is 2.1.0 or later', (look) => {
-    const here = valueOrSkip(look.pacemakerRelease);
-    const ofDc = valueIfKnown(look.cluster)?.situation.release;
+  check('cluster-release', 'Pacemaker is 2.1.0 or later', (facts) => {
+    const here = valueOrSkip(facts.pacemakerRelease);
+    const ofDc = valueIfKnown(facts.cluster)?.situation.release;
     const found = releaseFinding(here, ofDc);
     if (found) return found;
     if (here === undefined && ofDc === undefined) throw new NotApplicable('this node has no Pacemaker');
     return ok(`Pacemaker ${here ?? ofDc}`);
   }),
-  check('cluster-at-boot', 'the cluster starts at boot', (look) => {
-    clusterOrSkip(look);
-    const units = valueOrSkip(look.clusterUnits);
+  check('cluster-at-boot', 'the cluster starts at boot', (facts) => {
+    clusterOrSkip(facts);
+    const units = valueOrSkip(facts.clusterUnits);
     const missing = units.flatMap(({ unit, enabled }) => (enabled ? [] : [unit]));
     if (missing.length === 0) return ok(`enabled: ${units.map(({ unit }) => unit).join(', ')}`);
     return warning(
@@ -43,14 +43,14 @@ export const clusterChecks: readonly Check[] = [
       `a fenced node would not rejoin the cluster: systemctl enable ${missing.join(' ')}, unless that is intended`,
     );
   }),
-  check('cluster-node-names', 'each node has a name in corosync.conf', (look) => {
-    const { clusterNodes } = clusterOrSkip(look);
-    if (look.corosync === undefined) throw new NotApplicable('there is no corosync.conf on this node');
-    return nodeNamesFinding(look.corosync) ?? ok(`nodelist: ${clusterNodes.join(', ')}`);
+  check('cluster-node-names', 'each node has a name in corosync.conf', (facts) => {
+    const { clusterNodes } = clusterOrSkip(facts);
+    if (facts.corosync === undefined) throw new NotApplicable('there is no corosync.conf on this node');
+    return nodeNamesFinding(facts.corosync) ?? ok(`nodelist: ${clusterNodes.join(', ')}`);
   }),
-  check('cluster-nodes', 'all nodes are online, and may run resources', (look) => {
-    const { cib, situation, clusterNodes } = clusterOrSkip(look);
-    const unlisted = unlistedNodes({ situation }, look.corosync ?? '');
+  check('cluster-nodes', 'all nodes are online, and may run resources', (facts) => {
+    const { cib, situation, clusterNodes } = clusterOrSkip(facts);
+    const unlisted = unlistedNodes({ situation }, facts.corosync ?? '');
     const stateOf = (name: string) =>
       unlisted.includes(name)
         ? unlistedFinding(name)
@@ -60,33 +60,33 @@ export const clusterChecks: readonly Check[] = [
           );
     return mergeFindings(
       ...clusterNodes.map((name) => stateOf(name) ?? probeFinding(cib, name) ?? ok(name)),
-      ...(unlisted.length > 0 ? [] : obstaclesFor('cluster-nodes', look)),
+      ...(unlisted.length > 0 ? [] : obstaclesFor('cluster-nodes', facts)),
     );
   }),
   check(
     'cluster-survivor',
     'one node keeps quorum when the other is lost',
-    (look) =>
-      obstaclesFor('cluster-survivor', look)[0] ??
-      quorumFinding(clusterOrSkip(look).cib, look.corosync ?? '', crmHandlers(clusterOrSkip(look).replications)) ??
-      quorumDeviceFinding(valueOrSkip(look.clusterUnits)) ??
-      ok(look.forecast?.loss?.votes ? 'by votequorum and corosync.conf' : 'by corosync.conf'),
+    (facts) =>
+      obstaclesFor('cluster-survivor', facts)[0] ??
+      quorumFinding(clusterOrSkip(facts).cib, facts.corosync ?? '', crmHandlers(clusterOrSkip(facts).replications)) ??
+      quorumDeviceFinding(valueOrSkip(facts.clusterUnits)) ??
+      ok(facts.forecast?.loss?.votes ? 'by votequorum and corosync.conf' : 'by corosync.conf'),
   ),
-  check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (look) => {
-    const cluster = clusterOrSkip(look);
+  check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (facts) => {
+    const cluster = clusterOrSkip(facts);
     const well = ok('quorate, and nothing is stopped or unmanaged');
-    return mergeFindings(well, ...startObstacles(cluster, look), shutdownLockFinding(cluster.cib));
+    return mergeFindings(well, ...startObstacles(cluster, facts), shutdownLockFinding(cluster.cib));
   }),
-  check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (look) => {
-    const { cib, clusterNodes } = clusterOrSkip(look);
+  check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (facts) => {
+    const { cib, clusterNodes } = clusterOrSkip(facts);
     if (registeredParameters(cib)) return ok('it is registered');
     return mergeFindings(
       ok('none'),
-      ...conflicts(cib, look.settings?.database ?? valueIfKnown(look.cfgloc)?.engine ?? 'other', clusterNodes),
+      ...conflicts(cib, facts.settings?.database ?? valueIfKnown(facts.cfgloc)?.engine ?? 'other', clusterNodes),
     );
   }),
-  check('cluster-tuning', 'optional cluster properties for a fast takeover', (look) => {
-    const { cib } = clusterOrSkip(look);
+  check('cluster-tuning', 'optional cluster properties for a fast takeover', (facts) => {
+    const { cib } = clusterOrSkip(facts);
     const names = Object.keys(tuningProperties);
     // Pacemaker 3.0.2 has renamed stonith-max-attempts.
     const isSet = (name: string) =>

@@ -27,25 +27,25 @@ import { type SharedPlaces, sharePathProblem } from './shareable-paths';
 
 /** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
 export const dataChecks: readonly Check[] = [
-  check('data-set', 'the shared directory holds the data set of this node, with all paths', (look) => {
+  check('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
     if (
-      look.localSet === undefined &&
-      isMountedElsewhere(look) &&
-      valueIfKnown(look.cluster)?.situation.resources.length
+      facts.localSet === undefined &&
+      isMountedElsewhere(facts) &&
+      valueIfKnown(facts.cluster)?.situation.resources.length
     ) {
-      requireFinished(look);
+      requireFinished(facts);
       return problem('this node belongs to no data set, and the group may run on it', 'run xcatha-setup here');
     }
-    const { manifest } = storageOrSkip(look);
-    const { directory } = settingsOrSkip(look);
-    if (isCopiedBack(look)) {
+    const { manifest } = storageOrSkip(facts);
+    const { directory } = settingsOrSkip(facts);
+    if (isCopiedBack(facts)) {
       return problem(
         `a removal has copied the data set of this node from ${directory} back to another node`,
         'run xcatha-setup remove on this node, too',
       );
     }
-    if (manifest) return mergeFindings(setFinding(look, manifest), contentFinding(look, manifest));
-    requireFinished(look);
+    if (manifest) return mergeFindings(setFinding(facts, manifest), contentFinding(facts, manifest));
+    requireFinished(facts);
     return problem(
       `${directory} holds no data set (.xcatha/manifest.json)`,
       `mount the shared storage there; ${lostStorageAdvice}`,
@@ -54,11 +54,11 @@ export const dataChecks: readonly Check[] = [
   check(
     'data-attached',
     'the paths lead to the shared directory on the management node, and are local on the passive node',
-    (look) => {
-      const active = isActive(look);
+    (facts) => {
+      const active = isActive(facts);
       // A path that was never copied is reported by data-set.
-      const copied = valueIfKnown(look.storage)?.manifest?.paths;
-      const paths = valueOrSkip(look.paths).filter(
+      const copied = valueIfKnown(facts.storage)?.manifest?.paths;
+      const paths = valueOrSkip(facts.paths).filter(
         ({ path, state }) => state === 'attached' || (copied?.includes(path) ?? true),
       );
       const wrong = paths.filter(({ state }) => (state === 'attached') !== active);
@@ -76,10 +76,10 @@ export const dataChecks: readonly Check[] = [
       );
     },
   ),
-  check('data-newer', 'no newer content is left outside the shared data', (look) => {
-    settingsOrSkip(look);
-    const newer = valueOrSkip(look.paths).flatMap((path) => path.newer);
-    const uncollected = valueOrSkip(look.paths).flatMap((path) => path.uncollected ?? []);
+  check('data-newer', 'no newer content is left outside the shared data', (facts) => {
+    settingsOrSkip(facts);
+    const newer = valueOrSkip(facts.paths).flatMap((path) => path.newer);
+    const uncollected = valueOrSkip(facts.paths).flatMap((path) => path.uncollected ?? []);
     const findings = [
       newer.length > 0 &&
         warning(
@@ -94,41 +94,41 @@ export const dataChecks: readonly Check[] = [
     ].flatMap((finding) => finding || []);
     return findings.length > 0 ? mergeFindings(...findings) : ok('no directory NAME.xcatha-newer');
   }),
-  check('data-retired', 'every host has the current data of the retired shares', (look) => {
-    const cib = valueIfKnown(look.cluster)?.cib;
+  check('data-retired', 'every host has the current data of the retired shares', (facts) => {
+    const cib = valueIfKnown(facts.cluster)?.cib;
     const outdated = Object.entries(cib ? outdatedPaths(cib) : {}).map(([node, shares]) =>
       warning(`${node} still has its old content of ${listText(shares)}`, `run ${retireCommand({ shares })} there`),
     );
     return outdated.length > 0 ? mergeFindings(...outdated) : ok('no host is waiting for any');
   }),
-  check('data-mounts', 'nothing has been left mounted below the paths', (look) => {
-    settingsOrSkip(look);
-    const mounts = valueOrSkip(look.paths).flatMap((path) => path.mounts);
+  check('data-mounts', 'nothing has been left mounted below the paths', (facts) => {
+    settingsOrSkip(facts);
+    const mounts = valueOrSkip(facts.paths).flatMap((path) => path.mounts);
     if (mounts.length === 0) return ok('no mounts below them');
     return warning(
       `mounted on this node only: ${mounts.join(', ')}`,
       'a stop of the management node unmounts what is in the shared data; by hand: mount --make-rprivate PATH && umount --recursive PATH',
     );
   }),
-  check('data-attachable', 'nothing keeps the paths from being attached here', (look) => {
-    settingsOrSkip(look);
-    const paths = valueOrSkip(look.paths);
+  check('data-attachable', 'nothing keeps the paths from being attached here', (facts) => {
+    settingsOrSkip(facts);
+    const paths = valueOrSkip(facts.paths);
     const obstacles = paths.flatMap(({ obstacle }) => obstacle ?? []);
     if (obstacles.length === 0) return ok(paths.map(({ path }) => path).join(', '));
     return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
   }),
-  check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (look) => {
-    requireActive(look);
-    if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    return outsideFinding(valueOrSkip(look.outside), settingsOrSkip(look)) ?? ok('nothing leads elsewhere');
+  check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (facts) => {
+    requireActive(facts);
+    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    return outsideFinding(valueOrSkip(facts.outside), settingsOrSkip(facts)) ?? ok('nothing leads elsewhere');
   }),
-  check('data-missing', 'the files that images, tables and boot files name exist', (look) => {
-    requireActive(look);
-    if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    const lines = missingLines(valueOrSkip(look.missingFiles));
+  check('data-missing', 'the files that images, tables and boot files name exist', (facts) => {
+    requireActive(facts);
+    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    const lines = missingLines(valueOrSkip(facts.missingFiles));
     return mergeFindings(
       lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice),
-      ...valueOrSkip(look.unfinishedImages).map(({ name, path }) =>
+      ...valueOrSkip(facts.unfinishedImages).map(({ name, path }) =>
         warning(
           `nodes cannot boot the image ${name}, because packimage has not finished ${path}`,
           `unless it is still running, repeat it: packimage ${shellWord(name)}`,
@@ -240,16 +240,16 @@ export function outsideFinding(
 }
 
 /** Whether this node belongs to the data set on the shared directory. */
-function setFinding(look: Facts, { set }: Manifest): Finding {
-  const found = `${settingsOrSkip(look).directory} holds data set ${set}`;
-  if (look.localSet === set) return ok(set);
-  if (look.localSet !== undefined) {
+function setFinding(facts: Facts, { set }: Manifest): Finding {
+  const found = `${settingsOrSkip(facts).directory} holds data set ${set}`;
+  if (facts.localSet === set) return ok(set);
+  if (facts.localSet !== undefined) {
     return problem(
-      `${found}, this node was set up for ${look.localSet}`,
+      `${found}, this node was set up for ${facts.localSet}`,
       'mount the right storage; if the data was replaced on purpose, run xcatha-setup remove here, then the set-up',
     );
   }
-  if (!valueIfKnown(look.cluster)?.situation.resources.length)
+  if (!valueIfKnown(facts.cluster)?.situation.resources.length)
     return warning(`${found}, this node belongs to none`, 'run xcatha-setup here');
   return problem(
     `${found}, this node belongs to none, and the group may run on it`,
@@ -258,8 +258,8 @@ function setFinding(look: Facts, { set }: Manifest): Finding {
 }
 
 /** Whether the data set has the group's database engine and all paths that the group attaches. */
-function contentFinding(look: Facts, manifest: Manifest): Finding {
-  const { attachments, database } = settingsOrSkip(look);
+function contentFinding(facts: Facts, manifest: Manifest): Finding {
+  const { attachments, database } = settingsOrSkip(facts);
   if (manifest.database !== database) {
     return problem(`it is a ${manifest.database} set, the group says ${database}`, 'correct the parameter database');
   }

@@ -11,8 +11,8 @@ import { type Check, check, registeredCluster, settingsOrSkip } from '../site';
 export const deviceCheck: Check = check(
   'group-device',
   'the Filesystem resource names its device by a path',
-  (look) => {
-    const resources = filesystemResources(registeredCluster(look).cib, settingsOrSkip(look).directory);
+  (facts) => {
+    const resources = filesystemResources(registeredCluster(facts).cib, settingsOrSkip(facts).directory);
     if (resources.length === 0) throw new NotApplicable('the cluster does not mount the directory');
     return mergeFindings(...resources.map(deviceFinding));
   },

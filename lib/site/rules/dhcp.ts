@@ -9,18 +9,18 @@ import { type Facts, requireActive } from '../site';
 const setUpAgain = 'run xcatha-setup on this node again';
 
 /** What DHCP tells its clients about the management node. */
-export function dhcpFinding(look: Facts): Finding {
-  requireActive(look);
-  const dhcp = valueOrSkip(look.dhcp);
+export function dhcpFinding(facts: Facts): Finding {
+  requireActive(facts);
+  const dhcp = valueOrSkip(facts.dhcp);
   if (!dhcp) throw new NotApplicable('no DHCP server runs on this node');
   const advice = `after a failover, clients would depend on this host until their leases end: ${setUpAgain}`;
-  const findings = [...dhcp.faults.map((fault) => warning(fault, advice)), ...networkFindings(look)];
+  const findings = [...dhcp.faults.map((fault) => warning(fault, advice)), ...networkFindings(facts)];
   return findings.length === 0 ? ok(dhcp.unit) : mergeFindings(...findings);
 }
 
-function networkFindings(look: Facts): Finding[] {
-  const tables = valueIfKnown(look.tables);
-  const placement = valueIfKnown(look.placement);
+function networkFindings(facts: Facts): Finding[] {
+  const tables = valueIfKnown(facts.tables);
+  const placement = valueIfKnown(facts.placement);
   if (!tables || !placement) return [];
   const withoutAddress = enabledRows(tables, 'networks').flatMap((row) => {
     const own = placement.hosts[0].addresses.find(({ ip }) => networkContains(row, ip));
@@ -41,10 +41,10 @@ function networkFindings(look: Facts): Finding[] {
 }
 
 /** Interfaces that makedhcp, makedns or xcatprobe would not find. `reported`: attributes to leave out, such as site.dnsinterfaces. */
-export function interfaceFindings(look: Facts, reported: readonly (string | undefined)[]): Finding[] {
-  const placement = valueOrSkip(look.placement);
+export function interfaceFindings(facts: Facts, reported: readonly (string | undefined)[]): Finding[] {
+  const placement = valueOrSkip(facts.placement);
   const found = placement
-    ? wrongInterfaces(valueOrSkip(look.tables), placement, valueIfKnown(look.addressing)?.resolved)
+    ? wrongInterfaces(valueOrSkip(facts.tables), placement, valueIfKnown(facts.addressing)?.resolved)
     : [];
   return found
     .filter(({ attribute }) => !reported.includes(`site.${attribute}`))

@@ -35,26 +35,26 @@ const resourceNames = resourceDefinitions.map(({ name }) => name);
 
 /** The group as it is configured. */
 export const groupChecks: readonly Check[] = [
-  check('group-registered', 'the group is registered', (look) => {
-    const { cib } = clusterOrSkip(look);
+  check('group-registered', 'the group is registered', (facts) => {
+    const { cib } = clusterOrSkip(facts);
     if (registeredParameters(cib)) return ok(`${groupId}: ${membersOf(cib).join(', ')}`);
-    if (look.localSet === undefined) throw new NotApplicable('this node is not set up');
-    if (valueOrSkip(look.removing)) throw new NotApplicable('a removal has begun on this node');
-    if (isCopiedBack(look)) throw new NotApplicable('a removal has copied the data back to another node');
+    if (facts.localSet === undefined) throw new NotApplicable('this node is not set up');
+    if (valueOrSkip(facts.removing)) throw new NotApplicable('a removal has begun on this node');
+    if (isCopiedBack(facts)) throw new NotApplicable('a removal has copied the data back to another node');
     return problem(
       `this node is set up, and the cluster has no group ${groupId}`,
       'run xcatha-setup, which registers it, unless a removal has begun on another node',
     );
   }),
-  check('group-order', 'the members of the group are in the right order', (look) => {
+  check('group-order', 'the members of the group are in the right order', (facts) => {
     const expected = groupResources.map(({ name }) => name);
-    const own = membersOf(registeredCluster(look).cib).filter((id) => resourceNames.includes(id));
+    const own = membersOf(registeredCluster(facts).cib).filter((id) => resourceNames.includes(id));
     if (own.join() === expected.join()) return ok(own.join(', '));
     const evidence = `${own.join(', ') || 'none of them'}, expected ${expected.join(', ')}`;
     return problem(evidence, remedy`each depends on those before it: ${{ edit: groupId }}`);
   }),
-  check('group-network', 'DNS and DHCP are a separate resource, colocated with the data', (look) => {
-    const { cib } = registeredCluster(look);
+  check('group-network', 'DNS and DHCP are a separate resource, colocated with the data', (facts) => {
+    const { cib } = registeredCluster(facts);
     const again = 'run xcatha-setup again, on any node: it fixes this without an outage';
     if (!findResource(cib, network.name)) {
       const evidence = `${services.name} runs them, as xcatha registered it before`;
@@ -75,8 +75,8 @@ export const groupChecks: readonly Check[] = [
       remedy`stopping one makes the other fail: ${{ setParameter: { resource: services.name, name: 'except', value: except } }}`,
     );
   }),
-  check('group-parameters', 'the resources agree on the database', (look) => {
-    const given = registeredParameters(registeredCluster(look).cib) ?? {};
+  check('group-parameters', 'the resources agree on the database', (facts) => {
+    const given = registeredParameters(registeredCluster(facts).cib) ?? {};
     const engines = groupResources.slice(1).map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
     const said = engines.map((pair) => pair.join(' '));
     if (new Set(engines.map(([, engine]) => engine)).size === 1) return ok(said.join(', '));
@@ -84,18 +84,18 @@ export const groupChecks: readonly Check[] = [
       setParameter: { resource: 'RESOURCE', name: 'database', value: 'ENGINE' },
     });
   }),
-  check('group-timeouts', 'timeouts and monitors are as the agents recommend', (look) => {
-    const problems = operationProblems(registeredCluster(look).cib, valueIfKnown(look.storage)?.type === 'nfs4');
+  check('group-timeouts', 'timeouts and monitors are as the agents recommend', (facts) => {
+    const problems = operationProblems(registeredCluster(facts).cib, valueIfKnown(facts.storage)?.type === 'nfs4');
     if (!problems[0]) return ok('timeouts and monitors as advised');
     return warning(
       problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; '),
       remedy`an action that times out has failed, and a failed stop fences the node: ${{ edit: problems[0].resource }}`,
     );
   }),
-  check('group-storage', 'the group follows the resource that mounts its directory', (look) => {
-    const { cib } = registeredCluster(look);
-    const { directory } = settingsOrSkip(look);
-    const told = valueIfKnown(look.storage)
+  check('group-storage', 'the group follows the resource that mounts its directory', (facts) => {
+    const { cib } = registeredCluster(facts);
+    const { directory } = settingsOrSkip(facts);
+    const told = valueIfKnown(facts.storage)
       ?.records.find((record) => record.after !== undefined)
       ?.after?.replace(/:promoted$/, '');
     const mounted = filesystemsOf(cib, directory);
@@ -109,14 +109,14 @@ export const groupChecks: readonly Check[] = [
     );
   }),
   deviceCheck,
-  check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (look) => {
-    const { cib, clusterNodes } = registeredCluster(look);
-    const obstacles = obstaclesFor('group-nodes', look);
+  check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (facts) => {
+    const { cib, clusterNodes } = registeredCluster(facts);
+    const obstacles = obstaclesFor('group-nodes', facts);
     if (obstacles.length > 0) return mergeFindings(...obstacles);
-    const joined = storageOrSkip(look).records.map(({ node }) => node);
+    const joined = storageOrSkip(facts).records.map(({ node }) => node);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     const strange = allowed.filter((node) => !joined.includes(node));
-    const { banned, left } = bansOf(look);
+    const { banned, left } = bansOf(facts);
     return mergeFindings(
       left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
       strange.length === 0
@@ -125,11 +125,11 @@ export const groupChecks: readonly Check[] = [
             `may run on ${listText(strange)}, where xcatha-setup has not run`,
             'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
           ),
-      banned.length === 0 ? ok('') : bannedNodesFinding(look),
+      banned.length === 0 ? ok('') : bannedNodesFinding(facts),
     );
   }),
-  check('group-constraints', 'no cli-ban or cli-prefer is left over', (look) => {
-    const left = movesInEffect(registeredCluster(look).cib);
+  check('group-constraints', 'no cli-ban or cli-prefer is left over', (facts) => {
+    const left = movesInEffect(registeredCluster(facts).cib);
     if (left.length === 0) return ok('no such constraint');
     const ids = left.map(({ id }) => id).join(', ');
     const effect = left.some(({ way }) => way === 'to')
@@ -145,18 +145,18 @@ export const groupChecks: readonly Check[] = [
 ];
 
 /** The constraints that keep the group off a node that is set up, and the set-up nodes that are left. */
-function bansOf(look: Facts) {
-  const { cib, clusterNodes } = registeredCluster(look);
-  const joined = storageOrSkip(look).records.map(({ node }) => node);
+function bansOf(facts: Facts) {
+  const { cib, clusterNodes } = registeredCluster(facts);
+  const joined = storageOrSkip(facts).records.map(({ node }) => node);
   const banned = bans(cib).filter(({ node }) => joined.includes(node));
   const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
   return { banned, left };
 }
 
-export function bannedNodesFinding(look: Facts): Finding {
-  const { banned, left } = bansOf(look);
+export function bannedNodesFinding(facts: Facts): Finding {
+  const { banned, left } = bansOf(facts);
   if (banned.length === 0) return ok('no such constraint');
-  const waiting = lastNodeFinding(registeredCluster(look), look);
+  const waiting = lastNodeFinding(registeredCluster(facts), facts);
   if (waiting) return waiting;
   const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
   const remove = remedy`unless it is intended, ${{ deleteConstraint: banned.map(({ id }) => id).join(' ') }}`;

@@ -32,9 +32,9 @@ export const hostChecks: readonly Check[] = [
   check(
     'setup-finished',
     'the last run of xcatha-setup has finished',
-    (look) =>
-      unfinishedRun(look) ??
-      ok(look.localSet === undefined ? 'xcatha-setup has not run here' : `set up for data set ${look.localSet}`),
+    (facts) =>
+      unfinishedRun(facts) ??
+      ok(facts.localSet === undefined ? 'xcatha-setup has not run here' : `set up for data set ${facts.localSet}`),
   ),
   check('agents-installed', 'the four agents are installed', ({ missingAgents }) =>
     missingAgents.length === 0
@@ -44,12 +44,12 @@ export const hostChecks: readonly Check[] = [
           'install the same release of xcatha on both nodes',
         ),
   ),
-  check('tools-installed', 'the programs that xcatha calls are installed', (look) => {
-    const installed = valueOrSkip(look.tools);
+  check('tools-installed', 'the programs that xcatha calls are installed', (facts) => {
+    const installed = valueOrSkip(facts.tools);
     return mergeFindings(
       toolFinding(installed, requiredTools, true),
       toolFinding(installed, usefulTools, false),
-      ...(look.settings ? [databaseToolFinding(look)] : []),
+      ...(facts.settings ? [databaseToolFinding(facts)] : []),
     );
   }),
   check('time-service', 'a time service runs', ({ time }) => {
@@ -99,9 +99,9 @@ export const hostChecks: readonly Check[] = [
   ),
 ];
 
-export function databaseToolFinding(look: Facts): Finding {
-  const { database } = settingsOrSkip(look);
-  return toolFinding(valueOrSkip(look.tools), [databaseTool(database)], database !== 'sqlite');
+export function databaseToolFinding(facts: Facts): Finding {
+  const { database } = settingsOrSkip(facts);
+  return toolFinding(valueOrSkip(facts.tools), [databaseTool(database)], database !== 'sqlite');
 }
 
 /** Reports missing tools: as a problem if they are `needed`, else as a warning. */
@@ -119,11 +119,11 @@ export function toolFinding(
   return (needed ? problem : warning)(`not installed: ${evidence.join('; ')}`, advice);
 }
 
-export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or permissive', (look) => {
-  const state = valueOrSkip(look.selinux);
+export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or permissive', (facts) => {
+  const state = valueOrSkip(facts.selinux);
   const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
   // On the active node the services evidently work. On a passive node they might fail to start.
-  return state.isEnforcing && look.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
+  return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
 });
 
 const bootFindings = {

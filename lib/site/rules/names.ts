@@ -14,38 +14,38 @@ export const nameChecks: readonly Check[] = [
   check(
     'names-resolution',
     'the virtual name resolves to the virtual address, and the resolver is configured',
-    (look) => {
-      const { ip, hostname, setNameserver } = settingsOrSkip(look);
-      const { hosts, lost, misread } = valueOrSkip(look.names);
+    (facts) => {
+      const { ip, hostname, setNameserver } = settingsOrSkip(facts);
+      const { hosts, lost, misread } = valueOrSkip(facts.names);
       const name = hostname ?? namesOfAddress(hosts, ip)[0];
       if (name === undefined) {
         return problem(`/etc/hosts has no name for ${ip}, and hostname is not set`, 'add the entry on both nodes');
       }
-      const wrong = hostnameProblem(name, ip, valueIfKnown(look.cluster)?.clusterNodes ?? [], hosts);
+      const wrong = hostnameProblem(name, ip, valueIfKnown(facts.cluster)?.clusterNodes ?? [], hosts);
       if (wrong) return wrong;
       if (misread !== undefined) {
         return warning(`/etc/hosts ${misread}, so the resolver misses entries`, 'save it as plain text with LF');
       }
       if (lost.length > 0) {
-        requireActive(look);
-        const advice = valueIfKnown(look.resolverObstacle) ? 'see names-resolver' : restart;
+        requireActive(facts);
+        const advice = valueIfKnown(facts.resolverObstacle) ? 'see names-resolver' : restart;
         return warning(lost.join('; '), advice);
       }
-      const resolving = valueIfKnown(look.resolving);
+      const resolving = valueIfKnown(facts.resolving);
       const unresolved = resolving && resolvingFinding(ip, setNameserver, resolving);
       if (unresolved) return unresolved;
       const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));
-      if (isThere || look.role === 'active') return ok(`${ip} ${name}`);
+      if (isThere || facts.role === 'active') return ok(`${ip} ${name}`);
       return warning(`/etc/hosts has no ${name}`, `add it, on both nodes alike: ${ip} ${name}`);
     },
   ),
-  check('hostname', 'the active node has the virtual host name, the passive node its own', (look) => {
-    const { hostname: virtual, setHostname } = settingsOrSkip(look);
-    const { hostname, isFixed } = valueOrSkip(look.names);
+  check('hostname', 'the active node has the virtual host name, the passive node its own', (facts) => {
+    const { hostname: virtual, setHostname } = settingsOrSkip(facts);
+    const { hostname, isFixed } = valueOrSkip(facts.names);
     if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');
     if (isFixed) throw new NotApplicable('the host name stays, since DRBD or LVM needs it');
     const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];
-    if (hasVirtualName === (look.role === 'active')) return ok(hostname);
+    if (hasVirtualName === (facts.role === 'active')) return ok(hostname);
     return hasVirtualName
       ? warning(
           `this node is not the management node and has its host name, ${hostname}`,

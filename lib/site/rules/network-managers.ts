@@ -11,13 +11,13 @@ import { type Check, check, isActive, settingsOrSkip } from '../site';
 export const networkdCheck: Check = check(
   'vip-kept',
   'systemd-networkd does not remove the virtual addresses',
-  (look) => {
-    settingsOrSkip(look);
-    const links = valueOrSkip(look.networkdLinks);
+  (facts) => {
+    settingsOrSkip(facts);
+    const links = valueOrSkip(facts.networkdLinks);
     if (links.length === 0) throw new NotApplicable('systemd-networkd does not manage their interfaces');
     const findings = links.map(({ nic, keeps, dropIn, setting }) => {
       if (keeps) return ok(`${nic} has KeepConfiguration`);
-      if (!isActive(look)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
+      if (!isActive(facts)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
       return warning(
         `${nic} has no KeepConfiguration, so a restart of systemd-networkd would restart the management node`,
         `the next start of xcat-vip sets it; to set it now: mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`,
@@ -32,12 +32,12 @@ const disableNameserver = remedy`${{ setParameter: { resource: 'xcat-vip', name:
 export const resolverCheck: Check = check(
   'names-resolver',
   'the virtual address can be the first name server',
-  (look) => {
-    const { ip, setNameserver } = settingsOrSkip(look);
+  (facts) => {
+    const { ip, setNameserver } = settingsOrSkip(facts);
     if (!setNameserver) throw new NotApplicable('set_nameserver is false');
-    if (valueIfKnown(look.externalDns))
+    if (valueIfKnown(facts.externalDns))
       return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, disableNameserver);
-    return resolverFinding(ip, valueOrSkip(look.resolverObstacle)) ?? ok('no other program overwrites it');
+    return resolverFinding(ip, valueOrSkip(facts.resolverObstacle)) ?? ok('no other program overwrites it');
   },
 );
 

@@ -4,14 +4,14 @@ import { listText, mergeFindings, ok, warning } from '../finding';
 import { check, isActive, settingsOrSkip } from '../site';
 
 /** Checks for whatever would disrupt NFS clients in a failover. docs/guide/nfs.md explains each warning. */
-export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts and locks at a failover', (look) => {
-  const { attach } = settingsOrSkip(look);
-  const facts = valueOrSkip(look.nfs);
-  if (!facts) throw new NotApplicable('no path of the shared data is exported');
-  if (valueIfKnown(look.roleServices)?.running.some(({ name }) => name === 'nfs') === false)
+export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts and locks at a failover', (facts) => {
+  const { attach } = settingsOrSkip(facts);
+  const nfs = valueOrSkip(facts.nfs);
+  if (!nfs) throw new NotApplicable('no path of the shared data is exported');
+  if (valueIfKnown(facts.roleServices)?.running.some(({ name }) => name === 'nfs') === false)
     throw new NotApplicable('the cluster does not run the NFS server');
-  const { shared, own, missing, isTracked } = facts;
-  const active = isActive(look);
+  const { shared, own, missing, isTracked } = nfs;
+  const active = isActive(facts);
   const warnings = [
     !active &&
       shared.length > 0 &&
@@ -25,7 +25,7 @@ export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts
     missing.includes('nft') && warning('without nft, clients get errors during a failover', 'install nftables'),
     missing.includes('nfsdcld') &&
       warning('without nfsdcld, NFSv4 clients lose their locks', 'install or unmask nfsdcld.service'),
-    isNfs(valueIfKnown(look.storage)?.type) &&
+    isNfs(valueIfKnown(facts.storage)?.type) &&
       warning(
         'the shared directory is itself on NFS, and Linux keeps no locks on what it exports again',
         'let clients mount from that NFS server directly',

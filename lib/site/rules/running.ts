@@ -40,8 +40,8 @@ export function groupFailures(cluster: Cluster) {
 
 /** Checks of the group's runtime state. */
 export const runningChecks: readonly Check[] = [
-  check('group-started', 'all resources are started on one node', (look) => {
-    const cluster = registeredCluster(look);
+  check('group-started', 'all resources are started on one node', (facts) => {
+    const cluster = registeredCluster(facts);
     const { situation } = cluster;
     if (situation.activeNode !== undefined) return ok(`on ${situation.activeNode}`);
     const places = situation.resources.map(
@@ -64,8 +64,8 @@ export const runningChecks: readonly Check[] = [
       remedy`the management node is incomplete: crm_mon -1rf says why; ${cleanup} tries again`,
     );
   }),
-  check('group-failures', 'no action of a resource has failed', (look) => {
-    const cluster = registeredCluster(look);
+  check('group-failures', 'no action of a resource has failed', (facts) => {
+    const cluster = registeredCluster(facts);
     const { failed } = groupFailures(cluster);
     const counts = failCounts(cluster.cib).filter(({ resource }) => neededIds(cluster).includes(resource));
     if (failed.length === 0 && counts.length === 0) return ok('no failed action and no fail count');
@@ -81,19 +81,19 @@ export const runningChecks: readonly Check[] = [
     )}`;
     return warning(evidence.join('; '), advice);
   }),
-  check('group-degraded', 'no resource reports that it is degraded', (look) => {
-    const said = groupFailures(registeredCluster(look)).degraded;
+  check('group-degraded', 'no resource reports that it is degraded', (facts) => {
+    const said = groupFailures(registeredCluster(facts)).degraded;
     if (said.length === 0) return ok('no monitor reports it');
     return warning(
       said.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`).join('; '),
       'docs/exit-reasons.md explains the id in brackets',
     );
   }),
-  check('group-owner', 'the owner record names the node where the group runs', (look) => {
-    const cluster = registeredCluster(look);
+  check('group-owner', 'the owner record names the node where the group runs', (facts) => {
+    const cluster = registeredCluster(facts);
     const { situation } = cluster;
     if (isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
-    const { owner } = storageOrSkip(look);
+    const { owner } = storageOrSkip(facts);
     const data = situation.resources.find(({ id }) => id === 'xcat-shareddata');
     const [node] = data?.nodes ?? [];
     if (node === undefined) {

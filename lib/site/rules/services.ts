@@ -10,12 +10,12 @@ import { managedUnitStarters } from './unit-starters';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
 export const serviceChecks: readonly Check[] = [
-  check('services-at-boot', 'no managed service starts at boot', (look) => {
-    if (look.role === 'plain') throw new NotApplicable('this node is not set up');
-    const units = valueOrSkip(look.units);
+  check('services-at-boot', 'no managed service starts at boot', (facts) => {
+    if (facts.role === 'plain') throw new NotApplicable('this node is not set up');
+    const units = valueOrSkip(facts.units);
     // makedhcp -n and makegocons enable their units. The monitor and the stop undo that, and after a crash the boot cleanup does, if the
     // node rejoins the cluster.
-    const rejoins = () => valueIfKnown(look.clusterUnits)?.some((one) => one.unit === 'pacemaker' && one.enabled);
+    const rejoins = () => valueIfKnown(facts.clusterUnits)?.some((one) => one.unit === 'pacemaker' && one.enabled);
     const enabled = units.filter((one) => one.enabled && !(one.isMaintained && rejoins())).map(({ unit }) => unit);
     return mergeFindings(
       enabled.length === 0
@@ -24,12 +24,12 @@ export const serviceChecks: readonly Check[] = [
             `enabled at boot: ${listText(enabled)}`,
             `often by an upgrade; they would run beside the management node: systemctl disable ${enabled.join(' ')}`,
           ),
-      ...valueOrSkip(look.starters).managed.flatMap(managedUnitStarters),
+      ...valueOrSkip(facts.starters).managed.flatMap(managedUnitStarters),
     );
   }),
-  check('services-running', 'the managed services run on the active node only', (look) => {
-    if (!isActive(look)) {
-      const units = valueOrSkip(look.units);
+  check('services-running', 'the managed services run on the active node only', (facts) => {
+    if (!isActive(facts)) {
+      const units = valueOrSkip(facts.units);
       const running = units.filter((unit) => unit.running).map(({ unit }) => unit);
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       return problem(
@@ -37,15 +37,15 @@ export const serviceChecks: readonly Check[] = [
         `xcatd works here on tables of its own, DHCP and DNS answer wrongly: systemctl stop ${running.join(' ')}`,
       );
     }
-    const services = valueOrSkip(look.services);
+    const services = valueOrSkip(facts.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has started none yet');
     const wrong = services.flatMap(({ problem: why }) => why ?? []);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
     return problem(wrong.join('; '), 'docs/exit-reasons.md, xcat-services; systemctl status of the unit');
   }),
-  check('services-installed', 'this node has the package of each service that the management node runs', (look) => {
-    settingsOrSkip(look);
-    const services = valueOrSkip(look.roleServices);
+  check('services-installed', 'this node has the package of each service that the management node runs', (facts) => {
+    settingsOrSkip(facts);
+    const services = valueOrSkip(facts.roleServices);
     if (!services) throw new NotApplicable('the management node has not reported its services');
     if (services.missing.length === 0) return ok([...new Set(services.running.map(({ name }) => name))].join(', '));
     return problem(
@@ -53,8 +53,8 @@ export const serviceChecks: readonly Check[] = [
       'install what is missing; to give a service up, add it to the parameter except of its resource',
     );
   }),
-  check('services-flush', 'recent writes survive a power cut', (look) => {
-    const flushing = valueOrSkip(look.flushing);
+  check('services-flush', 'recent writes survive a power cut', (facts) => {
+    const flushing = valueOrSkip(facts.flushing);
     if (!flushing) throw new NotApplicable('the cluster does not run xcatd on this node');
     return mergeFindings(
       flushing.commands
@@ -79,19 +79,19 @@ export const serviceSettingChecks: readonly Check[] = [
   check(
     'dhcp-ddns',
     "Kea's DDNS server is installed if xCAT needs it",
-    (look) => keaDdnsFinding(valueOrSkip(look.missingKeaDdns)) ?? ok('it is installed'),
+    (facts) => keaDdnsFinding(valueOrSkip(facts.missingKeaDdns)) ?? ok('it is installed'),
   ),
   check(
     'services-named',
     'BIND does not run as named-chroot or under another unit than named',
-    (look) => namedVariantFinding(valueOrSkip(look.namedVariants)) ?? ok('no such unit runs or starts at boot'),
+    (facts) => namedVariantFinding(valueOrSkip(facts.namedVariants)) ?? ok('no such unit runs or starts at boot'),
   ),
-  check('exports-fsid', 'NFS exports of the shared data have a file system id', (look) => {
-    settingsOrSkip(look);
-    const without = valueOrSkip(look.exportsWithoutFsid);
+  check('exports-fsid', 'NFS exports of the shared data have a file system id', (facts) => {
+    settingsOrSkip(facts);
+    const without = valueOrSkip(facts.exportsWithoutFsid);
     if (without === undefined) throw new NotApplicable('/etc/exports names no path of the shared data');
     if (without.length === 0) return ok('each has fsid=');
-    const { type } = storageOrSkip(look);
+    const { type } = storageOrSkip(facts);
     return exportsFinding(without, type) ?? ok(`${type} has an id that is the same on both nodes`);
   }),
   nfsCheck,

@@ -13,22 +13,22 @@ const lowInodes = 10_000;
 
 /** The shared directory itself. */
 export const storageChecks: readonly Check[] = [
-  check('storage-answers', 'the shared directory exists and responds', (look) => {
-    const { directory, attach } = settingsOrSkip(look);
-    if (!('known' in look.storage)) {
-      const { why, failure } = look.storage;
+  check('storage-answers', 'the shared directory exists and responds', (facts) => {
+    const { directory, attach } = settingsOrSkip(facts);
+    if (!('known' in facts.storage)) {
+      const { why, failure } = facts.storage;
       const upgrade =
         'upgrade xcatha on this node to the release of the other one; if they are the same, restore the file from a backup';
       return problem(why, failure?.id === 'bad-manifest' ? upgrade : 'check the storage and its network');
     }
-    const storage = storageOrSkip(look);
+    const storage = storageOrSkip(facts);
     return directoryFinding(directory, storage) ?? symlinkFinding(directory, storage, attach) ?? ok(directory);
   }),
-  check('storage-access', 'root can write to it, and the web server and tftp can read through it', (look) =>
-    mergeFindings(...accessFindings(settingsOrSkip(look).directory, directoryOrSkip(look))),
+  check('storage-access', 'root can write to it, and the web server and tftp can read through it', (facts) =>
+    mergeFindings(...accessFindings(settingsOrSkip(facts).directory, directoryOrSkip(facts))),
   ),
-  check('storage-room', 'it has free space', (look) => {
-    const { freeBytes, freeInodes } = directoryOrSkip(look);
+  check('storage-room', 'it has free space', (facts) => {
+    const { freeBytes, freeInodes } = directoryOrSkip(facts);
     const inodes = freeInodes === undefined ? '' : `, ${freeInodes} files`;
     const evidence = `${Math.floor(freeBytes / mib)} MiB${inodes} free`;
     const advice =
@@ -37,14 +37,14 @@ export const storageChecks: readonly Check[] = [
     const isLittle = freeBytes < lowBytes || (freeInodes !== undefined && freeInodes < lowInodes);
     return isLittle ? warning(evidence, advice) : ok(evidence);
   }),
-  check('storage-type', 'its file system suits xCAT and a database', (look) => {
-    const { type } = directoryOrSkip(look);
-    const found = fileSystemProblem(type, settingsOrSkip(look).database);
+  check('storage-type', 'its file system suits xCAT and a database', (facts) => {
+    const { type } = directoryOrSkip(facts);
+    const found = fileSystemProblem(type, settingsOrSkip(facts).database);
     if (!found) return ok(type);
     return (found.grade === 'unusable' ? problem : warning)(found.problem, fileSystemAdvice);
   }),
-  check('storage-delegations', 'its NFSv4 server grants no delegations', (look) => {
-    const { server, version, leaseSeconds, areGranted } = valueOrSkip(look.delegations);
+  check('storage-delegations', 'its NFSv4 server grants no delegations', (facts) => {
+    const { server, version, leaseSeconds, areGranted } = valueOrSkip(facts.delegations);
     if (!areGranted) return ok(`${server} granted none on a file that was just read`);
     const otherwise =
       version === '4.0' ? "; or mount with vers=4.1 or later, so that at least xcatha's own files get none" : '';
@@ -53,17 +53,17 @@ export const storageChecks: readonly Check[] = [
       `turn them off on the server (Linux: sysctl -w fs.leases-enable=0, and the same in /etc/sysctl.d)${otherwise}`,
     );
   }),
-  check('storage-shared', 'it is storage that the other node can see', (look) => {
-    const { ownFileSystem, manifest, type } = directoryOrSkip(look);
+  check('storage-shared', 'it is storage that the other node can see', (facts) => {
+    const { ownFileSystem, manifest, type } = directoryOrSkip(facts);
     if (ownFileSystem === undefined) return ok(`a ${type} file system of its own`);
-    const { directory } = settingsOrSkip(look);
+    const { directory } = settingsOrSkip(facts);
     const advice = 'is the shared storage mounted? The other node does not see what is written there now';
     return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
   }),
 ];
 
-function directoryOrSkip(look: Facts) {
-  const storage = storageOrSkip(look);
+function directoryOrSkip(facts: Facts) {
+  const storage = storageOrSkip(facts);
   if (storage.kind !== 'directory') throw new NotApplicable('the shared directory is not there');
   return storage;
 }

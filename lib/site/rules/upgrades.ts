@@ -13,9 +13,9 @@ const shownFiles = 3;
 
 /** What an upgrade of xCAT or of the database server leaves to do. */
 export const upgradeChecks: readonly Check[] = [
-  check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (look) => {
-    requireActive(look);
-    const { family, total, outdated } = valueOrSkip(look.packagedFiles);
+  check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (facts) => {
+    requireActive(facts);
+    const { family, total, outdated } = valueOrSkip(facts.packagedFiles);
     if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
     const packages = [...new Set(outdated.map((file) => file.package))];
     const shown = outdated.slice(0, shownFiles).map(({ path }) => path);
@@ -25,18 +25,18 @@ export const upgradeChecks: readonly Check[] = [
       `save any that you have edited, then run on this node: ${reinstallCommands[family]} ${packages.join(' ')}; if you use discovery, also mknb ARCH`,
     );
   }),
-  check('upgrade-database', "MariaDB's system tables have the version of the server", (look) => {
-    if (settingsOrSkip(look).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');
-    requireActive(look);
-    const pending = valueOrSkip(look.mariadbUpgrade);
+  check('upgrade-database', "MariaDB's system tables have the version of the server", (facts) => {
+    if (settingsOrSkip(facts).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');
+    requireActive(facts);
+    const pending = valueOrSkip(facts.mariadbUpgrade);
     if (!pending) return ok('mariadb-upgrade is not needed');
     return warning(
       `the server is MariaDB ${pending.server}, and its data is still that of ${pending.data}`,
       `install ${pending.server} on the other node too, then run on this node: ${pending.command}`,
     );
   }),
-  check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (look) => {
-    const packages = valueOrSkip(look.unattended);
+  check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (facts) => {
+    const packages = valueOrSkip(facts.unattended);
     if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
     const entries = packages.map((name) => `"${name}";`).join(' ');
     return {

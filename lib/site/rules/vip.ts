@@ -9,11 +9,11 @@ import { type Check, check, isActive, requireFinished, settingsOrSkip } from '..
 
 /** Checks that only the active node has the virtual address, and that only the cluster adds it. */
 export const networkChecks: readonly Check[] = [
-  check('vip-held', 'only the active node has the address, on the right interface', (look) => {
-    const { ip, nic, prefix } = settingsOrSkip(look);
-    const places = valueOrSkip(look.addresses).filter((address) => sameIp(address.ip, ip));
+  check('vip-held', 'only the active node has the address, on the right interface', (facts) => {
+    const { ip, nic, prefix } = settingsOrSkip(facts);
+    const places = valueOrSkip(facts.addresses).filter((address) => sameIp(address.ip, ip));
     const [place] = places;
-    if (!isActive(look)) {
+    if (!isActive(facts)) {
       if (!place) return ok(`${ip} is on no interface`);
       const advice = 'two hosts answer for it: ip address delete it here, and find out who added it';
       return problem(placesText(places), advice);
@@ -25,9 +25,9 @@ export const networkChecks: readonly Check[] = [
     const expected = `expected only /${prefix ?? place.prefix} on ${nic ?? place.nic}`;
     return problem(`${placesText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
   }),
-  check('vip-unique', 'no other host answers for the address', (look) => {
-    const { ip, nic } = settingsOrSkip(look);
-    const other = valueOrSkip(look.otherHolder);
+  check('vip-unique', 'no other host answers for the address', (facts) => {
+    const { ip, nic } = settingsOrSkip(facts);
+    const other = valueOrSkip(facts.otherHolder);
     if (other !== undefined) {
       const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
       return problem(`${who} answers for ${ip}`, 'find it (the switch knows its port) and remove the address there');
@@ -35,9 +35,9 @@ export const networkChecks: readonly Check[] = [
     if (nic === undefined) throw new NotApplicable('the interface is not configured');
     return ok('no answer from another host');
   }),
-  check('vip-at-boot', 'no file of this node brings the address up at boot', (look) => {
-    const { ip } = settingsOrSkip(look);
-    return bootAddressFinding(ip, valueOrSkip(look.persistent)) ?? ok(`no file names ${ip}`);
+  check('vip-at-boot', 'no file of this node brings the address up at boot', (facts) => {
+    const { ip } = settingsOrSkip(facts);
+    return bootAddressFinding(ip, valueOrSkip(facts.persistent)) ?? ok(`no file names ${ip}`);
   }),
 ];
 
@@ -52,10 +52,10 @@ export function bootAddressFinding(ip: string, files: readonly string[]): Findin
 export const sshCheck: Check = check(
   'vip-ssh',
   'ssh to the virtual address gets the same host key on every node',
-  (look) => {
-    const settings = settingsOrSkip(look);
-    requireFinished(look);
-    const ssh = valueOrSkip(look.ssh);
+  (facts) => {
+    const settings = settingsOrSkip(facts);
+    requireFinished(facts);
+    const ssh = valueOrSkip(facts.ssh);
     if (ssh.state === 'no-sshd') throw new NotApplicable('sshd does not run on this node');
     if (ssh.state === 'masked') throw new NotApplicable(`${sshSocket} is masked`);
     const addresses = virtualAddressesOf(settings).map(({ ip }) => ip);

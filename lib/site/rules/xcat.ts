@@ -23,35 +23,35 @@ export const xcatChecks: readonly Check[] = [
       return problem(missingOfXcat.join('; '), 'install the version that the other node has');
     return ok('known' in versions ? `version ${versions.known.xcatVersion}` : versions.why);
   }),
-  check('xcatd-answers', 'xcatd answers, on the right database', (look) => {
-    requireActive(look);
-    if (!('known' in look.xcatd))
-      return problem(look.xcatd.why, 'docs/exit-reasons.md, xcat-services; crm_mon -1rf says what the cluster does');
-    const { engine, host } = look.xcatd.known;
-    const { database } = settingsOrSkip(look);
-    if (engineOf(engine) === database) return flowControlFinding(look) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
+  check('xcatd-answers', 'xcatd answers, on the right database', (facts) => {
+    requireActive(facts);
+    if (!('known' in facts.xcatd))
+      return problem(facts.xcatd.why, 'docs/exit-reasons.md, xcat-services; crm_mon -1rf says what the cluster does');
+    const { engine, host } = facts.xcatd.known;
+    const { database } = settingsOrSkip(facts);
+    if (engineOf(engine) === database) return flowControlFinding(facts) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
     return problem(
       `xcatd works on ${engine}, the group says ${database}`,
       'check /etc/xcat/cfgloc: this is not the right data',
     );
   }),
-  check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (look) =>
-    mergeFindings(attributesFinding(look), uncorrectableFinding(look), oneHostFinding(look)),
+  check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (facts) =>
+    mergeFindings(attributesFinding(facts), uncorrectableFinding(facts), oneHostFinding(facts)),
   ),
-  check('boot-files', 'no boot or installation file names a single host', (look) => {
-    requireActive(look);
-    if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    const files = valueOrSkip(look.bootFiles);
+  check('boot-files', 'no boot or installation file names a single host', (facts) => {
+    requireActive(facts);
+    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    const files = valueOrSkip(facts.bootFiles);
     if (files.length === 0) return ok('none does');
     return warning(
-      `after a failover, nodes cannot boot from ${bootFilesText(files, valueOrSkip(look.tables))}`,
+      `after a failover, nodes cannot boot from ${bootFilesText(files, valueOrSkip(facts.tables))}`,
       setUpAgain,
     );
   }),
-  check('dead-addresses', 'no table or file names a former address of the management node', (look) => {
-    requireActive(look);
-    if (!valueIfKnown(look.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
-    const findings = valueOrSkip(look.deadAddresses).map(({ ip, namedBy }) =>
+  check('dead-addresses', 'no table or file names a former address of the management node', (facts) => {
+    requireActive(facts);
+    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    const findings = valueOrSkip(facts.deadAddresses).map(({ ip, namedBy }) =>
       warning(
         `no host has ${ip}, which is named by ${sampleText(namedBy)}`,
         `add it with xcatha-setup --extra-vip ${ip},INTERFACE; xcatha-setup retire --extra-vip ${ip} then replaces it everywhere`,
@@ -59,21 +59,21 @@ export const xcatChecks: readonly Check[] = [
     );
     return mergeFindings(ok('none does'), ...findings);
   }),
-  check('site-domain', 'site.domain is set', (look) => {
-    const domain = tablesOrSkip(look).site.find(({ key }) => key === 'domain')?.value;
+  check('site-domain', 'site.domain is set', (facts) => {
+    const domain = tablesOrSkip(facts).site.find(({ key }) => key === 'domain')?.value;
     if (domain) return ok(domain);
     return warning(
       'site.domain is not set',
       'without it there is no DNS of xCAT, and named is left alone: chdef -t site domain=DOMAIN',
     );
   }),
-  check('policy-trust', 'both nodes and the management node are trusted', (look) => {
-    const { hostname } = settingsOrSkip(look);
+  check('policy-trust', 'both nodes and the management node are trusted', (facts) => {
+    const { hostname } = settingsOrSkip(facts);
     const names = [
-      ...(valueIfKnown(look.cluster)?.clusterNodes ?? []),
+      ...(valueIfKnown(facts.cluster)?.clusterNodes ?? []),
       ...(hostname ? [hostname.split('.')[0] ?? hostname] : []),
     ];
-    const missing = untrustedNames(tablesOrSkip(look).policy, names);
+    const missing = untrustedNames(tablesOrSkip(facts).policy, names);
     if (missing.length === 0) return ok(names.join(', '));
     return warning(
       `no policy rule trusts ${listText(missing)}`,
@@ -85,9 +85,9 @@ export const xcatChecks: readonly Check[] = [
 /**
  * Checks the attributes that must name a virtual address. With `only`, it checks just those selected, and ignores unset ones in noderes.
  */
-export function attributesFinding(look: Facts, only?: (wrong: AttributeChange) => boolean): Finding {
-  const { ip } = settingsOrSkip(look);
-  const all = corrections(tablesOrSkip(look), valueOrSkip(look.addressing));
+export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) => boolean): Finding {
+  const { ip } = settingsOrSkip(facts);
+  const all = corrections(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   const wrong = only ? all.filter((one) => only(one) && (one.table !== 'noderes' || one.found !== '')) : all;
   if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
   const isNeeded = ({ table, attribute }: AttributeChange) =>
@@ -96,8 +96,8 @@ export function attributesFinding(look: Facts, only?: (wrong: AttributeChange) =
   return (wrong.some(isNeeded) ? problem : warning)(firstFew(wrong.map(wrongText)), `${setUpAgain}${byHand}`);
 }
 
-function flowControlFinding(look: Facts): Finding | undefined {
-  const addresses = valueIfKnown(look.misanswered) ?? [];
+function flowControlFinding(facts: Facts): Finding | undefined {
+  const addresses = valueIfKnown(facts.misanswered) ?? [];
   if (addresses.length === 0) return undefined;
   return warning(
     `xcatd answers flow control requests to ${listText(addresses)} from another address, so booting nodes hang`,
@@ -105,8 +105,8 @@ function flowControlFinding(look: Facts): Finding | undefined {
   );
 }
 
-function uncorrectableFinding(look: Facts): Finding | undefined {
-  const found = uncorrectable(tablesOrSkip(look), valueOrSkip(look.addressing));
+function uncorrectableFinding(facts: Facts): Finding | undefined {
+  const found = uncorrectable(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   if (found.length === 0) return undefined;
   return warning(
     `${firstFew(found)}, in a network without a virtual address`,
@@ -114,9 +114,11 @@ function uncorrectableFinding(look: Facts): Finding | undefined {
   );
 }
 
-function oneHostFinding(look: Facts): Finding | undefined {
-  const placement = valueIfKnown(look.placement);
-  const found = placement ? oneHostSettings(tablesOrSkip(look), placement, valueOrSkip(look.addressing).resolved) : [];
+function oneHostFinding(facts: Facts): Finding | undefined {
+  const placement = valueIfKnown(facts.placement);
+  const found = placement
+    ? oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved)
+    : [];
   return found.length === 0 ? undefined : warning(firstFew(found), oneHostAdvice);
 }
 
@@ -126,16 +128,16 @@ function firstFew(items: readonly string[]): string {
 }
 
 /** Like attributesFinding, for one attribute of the site table. If it is correct, the evidence is its value. */
-export function siteFinding(look: Facts, name: string): Finding {
-  const finding = attributesFinding(look, ({ table, attribute }) => table === 'site' && attribute === name);
+export function siteFinding(facts: Facts, name: string): Finding {
+  const finding = attributesFinding(facts, ({ table, attribute }) => table === 'site' && attribute === name);
   if (finding.severity !== 'ok') return finding;
-  return ok(tablesOrSkip(look).site.find(({ key }) => key === name)?.value || 'not set');
+  return ok(tablesOrSkip(facts).site.find(({ key }) => key === name)?.value || 'not set');
 }
 
 /** Returns xCAT's tables. @throws NotApplicable unless this node is active; Error if xcatd did not return them. */
-function tablesOrSkip(look: Facts): Tables {
-  requireActive(look);
-  return valueOrSkip(look.tables);
+function tablesOrSkip(facts: Facts): Tables {
+  requireActive(facts);
+  return valueOrSkip(facts.tables);
 }
 
 function wrongText({ table, object, attribute, found, wanted }: AttributeChange): string {

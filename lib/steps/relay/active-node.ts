@@ -36,8 +36,8 @@ export async function relayedView(request: SetupOptions): Promise<RelayedView | 
   const here = valueIfKnown(await cluster());
   const data = here?.situation.resources.find(({ id }) => id === shareddata.name);
   if (!here || !data || !isStarted(data)) return undefined;
-  const look = await answersTo({ cluster, settings, storage, role });
-  if (!valueIfKnown(look.storage) || !isMountedElsewhere(look)) return undefined;
+  const facts = await answersTo({ cluster, settings, storage, role });
+  if (!valueIfKnown(facts.storage) || !isMountedElsewhere(facts)) return undefined;
   try {
     const view = await askActiveNode(here.node, 'look', {});
     return requireShape(view, viewShape, "the active node's answer");

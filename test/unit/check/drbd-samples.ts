@@ -85,7 +85,7 @@ export async function drbdLook(pair: Pair = {}): Promise<CheckFacts> {
     text
       .replace(/(name="mn2" id="2") online="true"/, '$1 online="false"')
       .replace(/role="Started"([^>]*>)\s*<node name="mn2"[^>]*>/g, 'role="Stopped"$1');
-  const look = await (on ? passiveLook : goodLook)(
+  const facts = await (on ? passiveLook : goodLook)(
     {},
     {
       cib: (text) =>
@@ -98,8 +98,8 @@ export async function drbdLook(pair: Pair = {}): Promise<CheckFacts> {
         mon((isLost ? lost(text) : text).replace('</resources>', `<clone id="ms">${instances.join('')}</clone>$&`)),
     },
   );
-  if (!('known' in look.cluster && look.cluster.known && 'known' in look.storage)) throw new Error('a bad sample');
-  const cluster = look.cluster.known;
+  if (!('known' in facts.cluster && facts.cluster.known && 'known' in facts.storage)) throw new Error('a bad sample');
+  const cluster = facts.cluster.known;
   const states = drbd === 'hangs' ? { why: 'drbdsetup timed out' } : { known: parseDrbdStates(events(drbd)) };
   const options = parseDrbdOptions(dump(safe));
   const crmHandler = crmHandlerOf(options['fence-peer']?.[0] ?? '', () => pair.handler ?? '');
@@ -109,10 +109,10 @@ export async function drbdLook(pair: Pair = {}): Promise<CheckFacts> {
   const { corosync } = pair;
   const unmounted = { manifest: undefined, owner: undefined, records: [], ownFileSystem: 'the root file system' };
   return {
-    ...look,
+    ...facts,
     cluster: { known: { ...cluster, replications } },
     ...(corosync && { corosync, forecast: lossForecast(cluster, { corosync }) }),
-    storage: { known: { ...look.storage.known, ...(on && unmounted) } },
+    storage: { known: { ...facts.storage.known, ...(on && unmounted) } },
     drbdStartsAtBoot: { known: pair.startsAtBoot ?? false },
   };
 }

@@ -283,18 +283,18 @@ export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits =
 
 /** The facts of the same pair's passive node, mn1. */
 export async function passiveLook(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
-  const look = await goodLook({}, edits);
-  const paths = 'known' in look.paths ? look.paths.known : [];
-  const cluster = 'known' in look.cluster ? look.cluster.known : undefined;
+  const facts = await goodLook({}, edits);
+  const paths = 'known' in facts.paths ? facts.paths.known : [];
+  const cluster = 'known' in facts.cluster ? facts.cluster.known : undefined;
   return {
-    ...look,
+    ...facts,
     role: 'passive',
     cluster: { known: cluster && { ...cluster, node: 'mn1' } },
     paths: { known: paths.map((path) => ({ ...path, state: 'detached' as const })) },
     addresses: { known: [{ nic: 'eth0', ip: '10.88.0.1', prefix: 24, label: undefined }] },
     names: {
       known: {
-        ...('known' in look.names ? look.names.known : { hosts: '', lost: [], isFixed: false }),
+        ...('known' in facts.names ? facts.names.known : { hosts: '', lost: [], isFixed: false }),
         hostname: 'mn1',
       },
     },
@@ -308,6 +308,6 @@ export async function passiveLook(changes: Partial<CheckFacts> = {}, edits: Edit
 }
 
 /** The results of all checks, as they are printed. */
-export function checked(look: CheckFacts) {
-  return withAdvice(inspect(look), look);
+export function checked(facts: CheckFacts) {
+  return withAdvice(inspect(facts), facts);
 }

@@ -36,8 +36,8 @@ interface Row {
 
 type Fault = Pick<Defect, 'look' | 'edits' | 'on'>;
 
-function rowsOf(look: CheckFacts): Row[] {
-  return JSON.parse(resultsAsJson(checked(look), look));
+function rowsOf(facts: CheckFacts): Row[] {
+  return JSON.parse(resultsAsJson(checked(facts), facts));
 }
 
 async function rowsWith({ look, edits, on }: Fault): Promise<Row[]> {
@@ -206,9 +206,9 @@ test('an alias is unknown if its facts are unavailable', async (t) => {
 });
 
 test('aliases follow the checks in --json, keep their group, and stay out of the text', async (t) => {
-  const look = await goodLook();
-  const results = checked(look);
-  const rows = rowsOf(look);
+  const facts = await goodLook();
+  const results = checked(facts);
+  const rows = rowsOf(facts);
   const aliases = rows.slice(results.length);
   t.same(
     aliases.find(({ id }) => id === 'nodes-joined'),

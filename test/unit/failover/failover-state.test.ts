@@ -103,8 +103,8 @@ test('a move that the scheduler would not complete is refused; with force only i
 test('starting the group is not advised if an interrupted restore has stopped it', async (t) => {
   const found = await situation({ meta: '<nvpair id="r" name="target-role" value="Stopped"/>' });
   const refusal = (storage: object) => {
-    const look = { cluster: { known: found }, role: 'passive', unfinished: { known: false } };
-    const data = { ...look, storage: { known: storage } } as unknown as FailoverState['data'];
+    const facts = { cluster: { known: found }, role: 'passive', unfinished: { known: false } };
+    const data = { ...facts, storage: { known: storage } } as unknown as FailoverState['data'];
     return failureFrom(() => targets({ ...found, data }, 'activate'));
   };
   const { id, message } = await refusal({ unfinishedOn: 'mn2' });

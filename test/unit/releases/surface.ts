@@ -64,8 +64,8 @@ function exitReasons(): string[] {
 }
 
 async function checkNames(): Promise<string[]> {
-  const look = await goodLook();
-  const json = resultsAsJson(inspect(look), look);
+  const facts = await goodLook();
+  const json = resultsAsJson(inspect(facts), facts);
   const rows: { readonly id: string; readonly group: string }[] = JSON.parse(json);
   return [...rows.map(({ id, group }) => `check ${id} in ${group}`), ...jsonKeys('check', json)];
 }
@@ -73,12 +73,12 @@ async function checkNames(): Promise<string[]> {
 /** After a fencing every part of the status has content. */
 async function statusKeys(): Promise<string[]> {
   const situation = await parseSituation(recorded('crm_mon-fenced.xml'));
-  const look = await goodLook({ cluster: { known: { ...(await clusterOf()), node: 'mn1', situation } } });
+  const facts = await goodLook({ cluster: { known: { ...(await clusterOf()), node: 'mn1', situation } } });
   return jsonKeys(
     'status',
     statusAsJson(
       buildStatusReport({
-        ...look,
+        ...facts,
         log: emptyLog,
         retrying: { known: undefined },
         leaseWaits: { known: [] },

@@ -2,11 +2,11 @@ import type { CheckFacts } from '../../../../lib/check/inspect';
 import { comparison } from '../reports';
 import type { Defect } from './edits';
 
-const warning = (id: string, evidence: RegExp, look: Partial<CheckFacts>): Defect => ({
+const warning = (id: string, evidence: RegExp, facts: Partial<CheckFacts>): Defect => ({
   id,
   state: 'warning',
   evidence,
-  look: () => look,
+  look: () => facts,
 });
 
 export const localStateDefects: readonly Defect[] = [

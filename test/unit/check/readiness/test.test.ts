@@ -51,7 +51,7 @@ const holder = {
 
 /** Tests a passive node that is healthy except for `changes`. Returns why it is not ready, and which facts were queried. */
 async function tested(changes: Partial<TestFacts> = {}) {
-  const look: TestFacts = {
+  const facts: TestFacts = {
     ...(await passiveLook()),
     exchanged,
     needs: { known: needs },
@@ -72,7 +72,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
     ...changes,
   };
   const asked: string[] = [];
-  const questions = Object.entries(look).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
+  const questions = Object.entries(facts).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
   const reasons = await reasonsNotReady(Object.fromEntries(questions));
   return { asked, reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
 }
@@ -245,8 +245,8 @@ test('a node that the cluster would not choose is not ready, whatever its test s
 test("the advice for a blocked port has firewalld's commands, if it is firewalld that blocks", async (t) => {
   const blocked = [{ protocol: 'udp', port: 53, service: 'named' }];
   const advice = async (firewalld) => {
-    const look = { ...(await passiveLook()), exchanged: { ...exchanged, blocked }, firewalld };
-    return readinessRules['standby-firewall'](look as TestFacts)[0].remedy;
+    const facts = { ...(await passiveLook()), exchanged: { ...exchanged, blocked }, firewalld };
+    return readinessRules['standby-firewall'](facts as TestFacts)[0].remedy;
   };
   t.equal(
     await advice({ known: { commands: ['firewall-cmd a', 'firewall-cmd b'] } }),

@@ -34,8 +34,8 @@ test('sources that do not fit into a report are a warning', async (t) => {
 
 test('the advice distinguishes a file missing on the active node from one missing after a failover', async (t) => {
   const remedy = async (credentials: Record<string, string>) => {
-    const look = await goodLook({ comparison: comparison({}, { credentials }) });
-    return localStateChecks.find(({ id }) => id === 'nodes-credentials')?.judge(look).remedy;
+    const facts = await goodLook({ comparison: comparison({}, { credentials }) });
+    return localStateChecks.find(({ id }) => id === 'nodes-credentials')?.judge(facts).remedy;
   };
   t.match(await remedy({ alice: 'c', bob: 'd' }), /^while mn2 is active, [^;]*: give the user/);
   t.match(await remedy({}), /^after a failover, xcatd may refuse that user: give the user/);

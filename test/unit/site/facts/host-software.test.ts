@@ -146,7 +146,7 @@ test('each command that opens the firewall has a line of its own, below the firs
 });
 
 test('upgrade-unattended and vip-kept are ok when no action is required', async (t) => {
-  const result = (look: Parameters<typeof checked>[0], id: string) => checked(look).find((one) => one.id === id);
+  const result = (facts: Parameters<typeof checked>[0], id: string) => checked(facts).find((one) => one.id === id);
   t.match(result(await goodLook({ unattended: { known: ['pacemaker'] } }), 'upgrade-unattended'), {
     state: 'ok',
     advice: /Package-Blacklist \{ "pacemaker"; \};/,

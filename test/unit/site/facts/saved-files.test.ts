@@ -14,8 +14,8 @@ import { machine } from '../../agents/machine';
 import { checked, passiveLook } from '../../check/samples';
 import { printed } from '../../support';
 
-function resultOf(id: string, look: CheckFacts) {
-  return checked(look).find((result) => result.id === id);
+function resultOf(id: string, facts: CheckFacts) {
+  return checked(facts).find((result) => result.id === id);
 }
 
 const hosts = '10.88.0.100 XCATMN\n10.88.0.1 MN1\n10.88.0.2 Mn2\n';
@@ -30,9 +30,9 @@ for (const [form, text, evidence] of savedHosts) {
   test(`the name checks handle an /etc/hosts in upper case and with ${form}`, async (t) => {
     const good = await passiveLook();
     machine(t, { files: { '/etc/hosts': text } });
-    const look = { ...good, names: { known: nameFacts(undefined) } };
-    t.match(resultOf('nodes-resolve', look), { state: 'ok' });
-    t.match(resultOf('names-resolution', look), evidence ? { state: 'warning', evidence } : { state: 'ok' });
+    const facts = { ...good, names: { known: nameFacts(undefined) } };
+    t.match(resultOf('nodes-resolve', facts), { state: 'ok' });
+    t.match(resultOf('names-resolution', facts), evidence ? { state: 'warning', evidence } : { state: 'ok' });
   });
 }
 
@@ -62,8 +62,8 @@ test('a cfgloc with a BOM degrades a running xcat-db, fails its start, and is re
   t.match(await node.run(xcatDb, 'monitor', {}, 10), { code: 190, reason });
   t.match(await node.run(xcatDb, 'stop'), { code: 0 });
   t.match(await node.run(xcatDb, 'start'), { code: 1, reason });
-  const look = { ...good, cfgloc: { known: parseCfgloc(text) } };
-  t.match(resultOf('database-cfgloc', look), { state: 'problem', evidence: /byte order mark/ });
+  const facts = { ...good, cfgloc: { known: parseCfgloc(text) } };
+  t.match(resultOf('database-cfgloc', facts), { state: 'problem', evidence: /byte order mark/ });
 });
 
 test('a manifest with a newer layout asks for an upgrade', async (t) => {

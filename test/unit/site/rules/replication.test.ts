@@ -10,17 +10,17 @@ import { checked, moveForecast } from '../../check/samples';
 
 /** What status, check and xcatha-failover say on a node of that pair. */
 async function answers(pair: Pair) {
-  const look = await drbdLook(pair);
+  const facts = await drbdLook(pair);
   const report = buildStatusReport({
-    ...look,
+    ...facts,
     log: emptyLog,
     retrying: { known: undefined },
     leaseWaits: { known: [] },
     readiness: [],
     isRetryTimerActive: { known: true },
   });
-  const cluster = requiredCluster(look.cluster);
-  const results = checked(look);
+  const cluster = requiredCluster(facts.cluster);
+  const results = checked(facts);
   let move: string;
   try {
     const found = { ...cluster, parameters: {}, leftovers: [], others: [] };

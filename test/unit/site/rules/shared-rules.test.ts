@@ -7,7 +7,7 @@ import { checked, goodLook, passiveLook } from '../../check/samples';
 
 // The set-up and `check` apply the same rules.
 
-const resultOf = (id: string, look: CheckFacts) => checked(look).find((one) => one.id === id);
+const resultOf = (id: string, facts: CheckFacts) => checked(facts).find((one) => one.id === id);
 
 test('--sbd needs no disk where the cluster has diskless SBD', async (t) => {
   t.same(fencesOf({ sbd: true }, true), []);
