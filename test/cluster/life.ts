@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { problemsOf } from './findings';
 import { addDynamicRange, learnLate } from './late';
+import { mainPid } from './main-pid';
 import { Observer } from './observer';
 import { wholeSnapshot } from './picture';
 import { testDegradation, testReload, testUpgrade } from './reload';
@@ -37,7 +38,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
     for (const [title, scenario] of Object.entries(scenarios)) test(title, (t) => scenario(t, site));
   };
 
-  test('two fresh hosts', async (t) => {
+  test('two hosts boot with xCAT and without a set-up', async (t) => {
     const name = profile === 'debian12' ? `life-${engine}` : `life-${profile}`;
     site = await Site.fresh(name, (line) => t.comment(line), choices);
     await addKeptName(site);
@@ -45,7 +46,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
 
   addScenarios(before);
 
-  test('two set-ups make a running management node', async (t) => {
+  test('after the set-up of both nodes, the management node runs', async (t) => {
     roles = new Roles(site);
     await roles.rememberNames();
     await roles.setUpFirst();
@@ -134,7 +135,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
     await comesBack(t, 'xcatd');
   });
 
-  test('a power cut while a client writes: the other node takes over, with all that was acknowledged', async (t) => {
+  test('after a power cut while a client writes, the other node has every acknowledged write', async (t) => {
     const writer = await Writer.start(site);
     await waitUntil(() => writer.acknowledged.length >= 5, 60_000, 'the client has written');
     const dead = active;
@@ -227,10 +228,6 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
 function certificatesOf(node: LabNode): Promise<string> {
   const [authority, client] = ['/etc/xcat/ca/ca-cert.pem', '/root/.xcat/client-cred.pem'];
   return node.run(['sh', '-ec', 'openssl verify -CAfile "$1" "$2"; sha256sum "$1" "$2"', 'sh', authority, client]);
-}
-
-async function mainPid(node: LabNode, unit: string): Promise<string> {
-  return (await node.exec(['systemctl', 'show', '-p', 'MainPID', '--value', unit])).stdout.trim();
 }
 
 /** The return code of the probe that the cluster made of a resource when a node joined. */

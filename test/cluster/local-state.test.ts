@@ -60,7 +60,7 @@ function settle(): Promise<string> {
   return mn2.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: 200_000 });
 }
 
-test('a pair whose hosts a client knows by their own keys', async (t) => {
+test("a pair is set up, and a client knows each host's own ssh key", async (t) => {
   site = await Site.fresh('local-state', (line) => t.comment(line));
   [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   const { outside, vip } = site.lab;
@@ -105,7 +105,7 @@ test('check names what differs between the hosts, and writes nothing to the CIB'
     mkdir -p /opt/xcat/lib/perl/xCAT_plugin; echo '1;' > /opt/xcat/lib/perl/xCAT_plugin/mysite.pm`;
   await mn2.run(['sysctl', '-q', 'net.ipv4.ip_forward=0']);
   await mn1.run(['sh', '-ec', `${differ}; sysctl -q net.ipv4.ip_forward=1`]);
-  // The timer of mn2 answers: nobody runs check there.
+  // mn2's report comes from its timer, since the test does not run check there.
   let found: string[] = [];
   const allDiffer = async () => {
     found = await findings(mn1, compared);

@@ -7,6 +7,7 @@ import { getLease, namesOnly, renewLease } from './dhcp-client';
 import { stalledDownload } from './download';
 import { check } from './findings';
 import { addDynamicRange, askForAddress, learnLate } from './late';
+import { mainPid } from './main-pid';
 import { Observer } from './observer';
 import { Site } from './site';
 
@@ -47,7 +48,7 @@ async function finding(node: LabNode, id: string): Promise<string> {
   return `${found?.state}: ${found?.evidence}`;
 }
 
-test('a management node on PostgreSQL, with Kea', async (t) => {
+test('a pair is set up with PostgreSQL and Kea', async (t) => {
   site = await Site.fresh('network', (line) => t.comment(line), { engine: 'postgresql', movedBy: 'setup' });
   await site.xcat(site.lab.node('mn1'), 'chdef', '-t', 'site', 'dhcpbackend=kea');
   // An administrator has moved the zones to a larger disk.
@@ -68,11 +69,14 @@ test('a management node on PostgreSQL, with Kea', async (t) => {
 test('the name server dies six times: xCAT answers throughout', async (t) => {
   const since = observer.now();
   const isBack = async () => (await site.client.resolve(site.fullName)) === site.lab.vip;
-  const mainPid = () => active.run(['systemctl', 'show', '--value', '--property=MainPID', site.names.named]);
   for (let time = 0; time < 6; time++) {
-    const before = await mainPid();
+    const before = await mainPid(active, site.names.named);
     await active.run(['pkill', time % 2 === 0 ? '-KILL' : '-TERM', '-x', 'named']);
-    await waitUntil(async () => (await mainPid()) !== before && isBack(), 120_000, 'named is restarted');
+    await waitUntil(
+      async () => (await mainPid(active, site.names.named)) !== before && isBack(),
+      120_000,
+      'named is restarted',
+    );
     // Stays below systemd's limit of starts.
     await sleep(3000);
   }
@@ -113,7 +117,7 @@ test('after a power cut, DNS and DHCP answer while the database recovers', async
   namesOnly(t, leased, site.lab.vip, 'after makedhcp -n, Kea names the virtual address only');
   const download = await stalledDownload(site, dead);
   await sleep(1000);
-  // Holds the server's recovery.
+  // Delays the server's crash recovery.
   const hold = "until pkill -STOP -f '^postgres: .*startup'; do :; done";
   const held = next.run(['timeout', '240', 'bash', '-c', hold], { timeoutMs: 250_000 });
   // As makedhcp -n leaves them, unless the deep monitor has run since.

@@ -66,7 +66,7 @@ test("xCAT's settings for directories and ports are followed", async (t) => {
   });
   await resolves('cn1', '10.88.0.11');
 
-  await t.test('the removal copies it back', async (t) => {
+  await t.test('the removal copies the new image back', async (t) => {
     await mn1.writeFile('/srv/tftp/file', 'second\n');
     await mn1.run(['xcatha-setup', 'remove'], { timeoutMs: 600_000 });
     t.notMatch(await mn1.readFile('/proc/self/mountinfo'), / \/srv\//);
@@ -75,7 +75,7 @@ test("xCAT's settings for directories and ports are followed", async (t) => {
   });
 });
 
-/** The second node has only what each host needs of its own: the configuration of Apache and of the named unit. */
+/** The second node gets only the files that are not shared: the configuration of Apache and of the named unit. */
 async function prepare(site: Site, mn1: LabNode, mn2: LabNode): Promise<void> {
   for (const file of [...files, '/shared/mirror/file']) await addFile(mn1, file);
   await mn1.run(['install', '-d', '-g', 'bind', '-m', '775', '/srv/zones', '/etc/site-dns']);

@@ -14,7 +14,7 @@ interface Status {
   readonly code: number | null;
   readonly state: string;
   readonly remarks: readonly string[];
-  /** Each with its id in front. */
+  /** Each reason is prefixed with its id. */
   readonly reasons: readonly string[];
 }
 
@@ -31,7 +31,7 @@ async function attributes(node: LabNode): Promise<string[]> {
   );
 }
 
-/** Demands a test, and runs both nodes' services instead of waiting for their timers. */
+/** Requests a readiness test, and runs both nodes' services instead of waiting for their timers. */
 async function retest(active: LabNode, passive: LabNode): Promise<Status> {
   const verdict = () =>
     active.run(['attrd_updater', '--query', '--name', 'xcatha-test-verdict', '--node', passive.name]);
@@ -119,7 +119,7 @@ export function readinessTests(engine: EngineName): void {
   for (const [title, damages] of Object.entries(damagesFor(engine)))
     test(title, (t) => showAndClear(t, damages, active, passive));
 
-  test('a firewall that lets the services in at the virtual address alone is no fault', async (t) => {
+  test('a firewall that opens the ports only for the virtual address is accepted', async (t) => {
     const rules = [`ip daddr ${site.lab.vip} accept`, 'th dport { 53, 67, 69, 80, 3001, 3002 } drop'];
     await passive.run([
       'nft',

@@ -4,22 +4,22 @@ import { network } from '../lab/network';
 import { waitUntil } from '../lab/processes';
 import { Site } from './site';
 
-// Pacemaker's own records can be wrong, and stay so. On Pacemaker 3, which has all of these cases.
+// Cases in which Pacemaker's own records are wrong and stay wrong. They run on Pacemaker 3, which has all of them.
 setFileTimeout(900_000);
 
 let site: Site;
 
-test('a management node on two hosts that check the network', async (t) => {
+test('a pair is set up with --ping', async (t) => {
   const words = ['--ping', network.outside];
   site = await Site.fresh('records', (line) => t.comment(line), { ...siteChoices, profile: 'debian13', words });
   for (const node of ['mn1', 'mn2']) await site.setUp(node);
   await site.waitActive();
 });
 
-test('the passive node has a fail count and no record of the failure: it takes over all the same', async (t) => {
+test('a passive node with a fail count but no recorded failure still takes over', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
-  // What a restart of its controller leaves of a failed start.
+  // The state that a failed start leaves after the controller has restarted.
   const left = { 'last-failure': String(Math.floor(Date.now() / 1000)), 'fail-count': 'INFINITY' };
   for (const [name, value] of Object.entries(left)) {
     await there.run(['attrd_updater', '--name', `${name}-xcat-vip#start_0`, '--update', value]);
@@ -30,7 +30,7 @@ test('the passive node has a fail count and no record of the failure: it takes o
   await here.run(['crm_resource', '--cleanup']);
 });
 
-test('a failover ends although the first result of a monitor is "degraded"', async (t) => {
+test('a failover completes although the first result of a monitor is "degraded"', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
   // The move is judged by the CIB, which gets the attribute later than attrd has it.

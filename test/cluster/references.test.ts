@@ -22,7 +22,7 @@ const warningsIn = (text: string) => text.match(/(?<= s warning: ).*/g);
 const booted = () => node.run(['cat', ...bootFiles]);
 const naming = (address: string) => original.replaceAll(new RegExp(`${own}\\b`, 'g'), address);
 
-test('the plan shows what names the host, and changes nothing', async (t) => {
+test('the plan lists the references to the first host, and changes nothing', async (t) => {
   site = await Site.fresh('references', (line) => t.comment(line), { words: ['--nodes', 'mn1'] });
   node = site.lab.node('mn1');
   await xcat(`mkdir -p /install/netboot/img /tftpboot/boot/grub2
@@ -46,7 +46,7 @@ test('the plan shows what names the host, and changes nothing', async (t) => {
   t.equal(await booted(), original);
 });
 
-test('the set-up corrects the copy, and every node boots what it would have booted', async (t) => {
+test("the set-up corrects the shared copy, and each node's next boot action stays the same", async (t) => {
   printed = await site.setUp('mn1');
   t.match(printed, 'warning: nodes now mount /state from the virtual address');
   t.same(warningsIn(printed.slice(printed.indexOf('finished with'))), planned, 'the plan had all warnings');
@@ -67,7 +67,7 @@ test('the printed commands update a running node', async (t) => {
     '/opt/xcat/xcatinfo': `XCATSERVER=${server}\n`,
     '/etc/fstab': `${name}:/install /install nfs noauto 0 0\n${own}:/scratch /scratch nfs noauto 0 0\n`,
   });
-  // The other host has no part in this pair, and stands in for the node.
+  // The other host is not set up in this test, and plays the compute node.
   const running = site.lab.node('mn2');
   await running.run(['mkdir', '-p', '/etc/rsyslog.d']);
   for (const [path, text] of Object.entries(files(own, 'mn1.xl.test'))) await running.writeFile(path, text);
@@ -103,7 +103,7 @@ test('a node outside the group all is reported', async (t) => {
 test('a set-up on the running pair that is killed can be rolled back, or resumed', async (t) => {
   const state = () => xcat('cat /tftpboot/pxelinux.cfg/gpu1; lsdef gpu1 -i conserver,xcatmaster');
   const before = await state();
-  // Found before xCAT's own. The tables have been changed when it is called.
+  // This wrapper precedes xCAT's own command in PATH. The tables have been changed by the time it is called.
   await node.writeFile('/usr/local/sbin/makeconservercf', '#!/bin/sh\nrm "$0"; kill -9 $PPID\n', 0o755);
   await node.run(['cp', '-p', '/usr/local/sbin/makeconservercf', '/root/makeconservercf']);
   t.not((await node.exec(site.setupCommand, limit)).code, 0);

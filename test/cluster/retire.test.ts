@@ -3,6 +3,7 @@ import { waitIdle } from '../bench/idle';
 import { type LabNode, secondNetwork } from '../lab';
 import { check } from './findings';
 import { addOwnResources, liveIn } from './lived-in';
+import { mainPid } from './main-pid';
 import { Site } from './site';
 import { firstSurvey, type Survey, survey } from './survey';
 
@@ -27,7 +28,6 @@ let pid: string;
 teardown(() => site?.lab.down());
 
 const sh = (node: LabNode, script: string) => site.xcat(node, 'sh', '-ec', script);
-const xcatdPid = () => active.run(['systemctl', 'show', '--value', '--property=MainPID', 'xcatd']);
 const states = (node: LabNode, ...units: string[]) =>
   sh(
     node,
@@ -35,7 +35,7 @@ const states = (node: LabNode, ...units: string[]) =>
   );
 const configuration = () => active.run(['cibadmin', '--query', '--scope', 'configuration']);
 
-/** What a node in the second network is told. */
+/** The server addresses that a node in the second network gets. */
 function secondNetworkSnapshot(): Promise<string> {
   return sh(
     active,
@@ -48,7 +48,7 @@ function secondNetworkSnapshot(): Promise<string> {
 /** The steps that write to the journal a third time, for their undo. */
 const noting = ['copy', 'references', 'services', 'stop', 'last-copy'].map((name) => `retire-${name}`);
 
-/** Kills the run when a step has done all its work, and the journal does not know yet. */
+/** Kills the run after a step has finished, but before the journal records that. */
 async function killAtEndOf(t: Test, id: string): Promise<void> {
   const { steps } = JSON.parse(await active.run([...retire, '--dry-run', '--json'], limit));
   const ids: string[] = steps.filter(({ state }) => state === 'todo').map((step) => step.id);
@@ -77,7 +77,7 @@ async function findingsOf(node: LabNode): Promise<string[]> {
     .map(({ id, evidence }) => `${id}: ${evidence}`);
 }
 
-test('a lived-in pair with a node in a second network', async (t) => {
+test('a production site with a node in a second network is set up as a pair', async (t) => {
   site = await Site.fresh('retire', (line) => t.comment(line), { secondNetwork: true, words: ['--prefer', 'mn1'] });
   [active, passive] = [site.lab.node('mn1'), site.lab.node('mn2')];
   await sh(active, 'mkdef cn3 groups=all,far ip=10.89.0.13 mac=52:54:00:00:00:13 netboot=pxe arch=x86_64');
@@ -98,17 +98,17 @@ test('a lived-in pair with a node in a second network', async (t) => {
   await waitIdle(site);
   before = await firstSurvey(t, site, active, site.lab.vip);
   plain = await secondNetworkSnapshot();
-  pid = await xcatdPid();
+  pid = await mainPid(active, 'xcatd');
 });
 
-test('the options are added', async (t) => {
+test('paths, units and an address are added to the pair', async (t) => {
   for (const node of [active, passive]) await node.run(['xcatha-setup', ...added], limit);
   await waitIdle(site);
   await sh(active, `rm ${spool}/old; echo new > ${spool}/new; echo new > ${key}`);
   t.match(await secondNetworkSnapshot(), new RegExp(`xcatmaster=${address}[^]*XCAT=${address}[^]*\n${address}\n1\n$`));
 });
 
-test('what cannot be retired is refused, and nothing changes', async (t) => {
+test('invalid retire requests are refused, and nothing changes', async (t) => {
   const found = await configuration();
   const refused = async (node: LabNode, words: string[], stderr: RegExp) =>
     t.match(await node.exec(['xcatha-setup', 'retire', ...words], limit), { code: 2, stderr }, String(stderr));
@@ -144,7 +144,7 @@ test('a run that is killed before it has changed the cluster is rolled back', as
   t.equal(await sh(active, `mountpoint -q ${spool}; ls -d ${spool}* ${key}*`), `${key}\n${spool}\n`);
 });
 
-test('a run that is killed in one step after another ends with all of it retired, and the group not restarted', async (t) => {
+test('a retire run that is killed at each step in turn completes without restarting the group', async (t) => {
   const writer = `n=0; until [ -e /run/enough ]; do n=$((n+1)); : > ${spool}/job$n; echo $n > /run/count; sleep 0.05; done`;
   await active.writeFile('/root/writer', writer);
   await active.run(['systemd-run', '--unit=writer', 'sh', '/root/writer']);
@@ -158,7 +158,7 @@ test('a run that is killed in one step after another ends with all of it retired
   t.equal(await sh(active, `rm ${spool}/job*; cat ${spool}/* ${key} ${key}.xcatha-before`), 'new\nnew\nmn1\n');
   t.notMatch(await active.readFile('/proc/1/mountinfo'), 'jobd');
   t.equal(await states(active, 'jobd', 'web.socket', 'stays'), 'enabled active enabled active disabled active\n');
-  t.equal(await xcatdPid(), pid);
+  t.equal(await mainPid(active, 'xcatd'), pid);
   t.equal(await secondNetworkSnapshot(), plain);
   const places = `/etc/bind /etc/dhcp /etc/ssh /var/lib/dhcp/dhcpd.leases /tftpboot ${site.directory}/.xcatha/nodes /etc/hosts`;
   t.equal(await sh(active, `grep -rlIF ${address} --exclude='db.*' ${places} || :`), '');
@@ -166,7 +166,7 @@ test('a run that is killed in one step after another ends with all of it retired
   t.strictSame(await survey(site, active, site.lab.vip), before, "the site's services and data are unchanged");
 });
 
-test('the other host is reported until it has the data too', async (t) => {
+test('check warns until the other host also has the retired data', async (t) => {
   t.match(await findingsOf(passive), [
     /^data-retired: mn2 still has its old content of \/var\/spool\/jobd and \/etc\/jobd.key$/,
   ]);
@@ -184,7 +184,7 @@ test('the other host is reported until it has the data too', async (t) => {
   }
 });
 
-test('a path can be shared again; a backup, a move and a removal leave alone what is retired', async (t) => {
+test('a path can be shared again; a backup, a move and a removal ignore retired paths', async (t) => {
   await active.run(['xcatha-setup', '--share', key], limit);
   await sh(active, `echo newer > ${key}; echo local > ${spool}/new`);
   t.comment(await active.run(['xcatha-setup', 'retire', '--share', key], limit));

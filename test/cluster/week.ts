@@ -8,7 +8,7 @@ import { members, Site, type SiteChoices } from './site';
 
 /** What the lab has already: the hosts, cn1 and its BMC, the virtual address. */
 const taken = [1, 2, 11, 61, 100];
-/** With cn1 they are 200. */
+/** Together with cn1, these make 200 nodes. */
 const addresses = new Map(
   Array.from({ length: 240 }, (_, index) => index + 1)
     .filter((number) => !taken.includes(number))
@@ -35,7 +35,7 @@ export function weekTests(choices: SiteChoices): void {
     observer = Observer.watch(site);
   });
 
-  test('Monday: 200 nodes are defined, and DNS, DHCP and the consoles are told of them', async (t) => {
+  test('Monday: 200 nodes are defined and added to DNS, DHCP and the consoles', async (t) => {
     await defineNodes();
     for (const words of [['makehosts'], ['makedns'], ['makedhcp', '-a'], ['makeconservercf']]) {
       await site.xcat(active, ...words);
@@ -43,7 +43,7 @@ export function weekTests(choices: SiteChoices): void {
     await isWhole(t);
   });
 
-  test('Tuesday: new certificates', async (t) => {
+  test('Tuesday: the certificates are renewed', async (t) => {
     const before = await authority();
     const since = observer.now();
     await site.xcat(active, 'xcatconfig', '-c');
@@ -72,7 +72,7 @@ export function weekTests(choices: SiteChoices): void {
   });
 
   if (engine !== 'sqlite') {
-    test('Thursday: a new password for the database', async (t) => {
+    test('Thursday: the database password is changed', async (t) => {
       await changePassword();
       await active.run(['systemctl', 'restart', 'xcatd']);
       await site.waitServed();
@@ -80,7 +80,7 @@ export function weekTests(choices: SiteChoices): void {
     });
   }
 
-  test('Friday: xcatd is restarted by hand, again and again', async (t) => {
+  test('Friday: xcatd is repeatedly restarted by hand', async (t) => {
     for (let time = 0; time < 2; time++) {
       await active.run(['systemctl', 'restart', 'xcatd'], limit);
       await site.waitServed();
@@ -89,7 +89,7 @@ export function weekTests(choices: SiteChoices): void {
     await isWhole(t);
   });
 
-  test('Saturday: a power cut', async (t) => {
+  test('Saturday: the active node loses power', async (t) => {
     t.equal(site.lab.fencings().length, 0, 'no node has been fenced so far');
     const dead = active;
     await dead.powerCut();
@@ -100,7 +100,7 @@ export function weekTests(choices: SiteChoices): void {
     await site.lab.cluster.waitQuorate();
   });
 
-  test('Sunday: nothing is lost, no failure is counted, and all is well', async (t) => {
+  test('Sunday: no data is lost, no failure is counted, and the pair is healthy', async (t) => {
     await isWhole(t);
     t.equal(site.lab.fencings().length, 1, 'only the power cut caused fencing');
     t.notMatch(await active.run(['cibadmin', '-Q', '-o', 'status']), /name="fail-count-/, 'no failure is counted');
@@ -114,7 +114,7 @@ export function weekTests(choices: SiteChoices): void {
 
   /** xCAT knows all nodes, so do DNS and DHCP, and each member runs without a failure. */
   async function isWhole(t: Test): Promise<void> {
-    // Not by nodels: into a pipe, the real one may print a part of them.
+    // Not with nodels: the real one may print only some of the nodes into a pipe.
     const table = await site.xcat(active, 'tabdump', 'nodelist');
     const defined = [...table.matchAll(/^"([^"]+)"/gm)].map(([, name]) => name ?? '');
     t.same([...defined].sort(), [...names].sort(), `xCAT knows all of ${names.length} nodes`);
@@ -130,7 +130,7 @@ export function weekTests(choices: SiteChoices): void {
       nodelist: () => ({ groups: 'all,compute' }),
       hosts: (name) => ({ ip: addresses.get(name) ?? '' }),
       mac: (name) => ({ mac: `52:54:00:00:02:${Number(name.slice(1)).toString(16).padStart(2, '0')}` }),
-      // No BMC in a lab answers: more consoles would keep the real xcatd busy with asking for them.
+      // No BMC answers in a lab, so more consoles would keep the real xcatd busy with BMC queries.
       nodehm: (name) => ({ mgt: 'ipmi', ...(Number(name.slice(1)) < 8 ? { cons: 'ipmi' } : {}) }),
       ipmi: () => ({ bmc: '10.88.0.61' }),
     };
@@ -150,7 +150,7 @@ export function weekTests(choices: SiteChoices): void {
     return active.run(['sha256sum', '/etc/xcat/cert/ca.pem', '/root/.xcat/ca.pem']);
   }
 
-  /** What the scripts of xCAT's packages do at their end, on whichever node. */
+  /** Does what the post-install scripts of xCAT's packages do, on either node. */
   async function upgrade(node: LabNode): Promise<void> {
     await site.xcat(node, 'xcatconfig', '-u');
     await node.run(['systemctl', 'restart', 'xcatd', site.names.http], limit);

@@ -20,7 +20,7 @@ async function epoch(node: LabNode, file: string): Promise<string> {
   return /<cib [^>]*\bepoch="(\d+)"/.exec(await node.readFile(file))?.[1] ?? '';
 }
 
-/** Registration by each shell, by hand, from both nodes, and what must survive it or be refused. */
+/** Tests of the registration: with each shell, by hand and from both nodes, with settings that must survive and refusals. */
 export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: Shells): Promise<void> {
   const node = lab.node('mn1');
 
@@ -140,7 +140,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.match(await difference(node, '/root/cib/before.xml', cibFile), /fence-all/, 'the device stays in the cluster');
   });
 
-  await t.test('what administrators set with their shells survives a change of ours', async (t) => {
+  await t.test('settings made with crm or pcs survive a new registration', async (t) => {
     const cibFile = await freshCib(node, 'administered');
     const job = { request: { ...request, after: 'fs' }, cibFile, backups: '/root/backups' };
     await registrar(node, { action: 'register', ...job });
@@ -173,7 +173,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     t.equal(await difference(node, '/root/cib/before-change.xml', cibFile), '', 'only that parameter has changed');
   });
 
-  await t.test('a running group of a version without xcat-network gets it, and nothing stops', async (t) => {
+  await t.test('xcat-network is added to a running group of an earlier release, and nothing stops', async (t) => {
     const cibFile = '/root/cib/former.xml';
     await node.writeFile(cibFile, recorded('cib-fenced.xml'));
     const options = { ...usual, ip: '10.88.0.100', directory: '/shared/xcat' };
@@ -185,7 +185,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       'change xcat-services monitor (depth 0) interval from 20s to 5s',
       'add resource xcat-network beside the group, where xcat-shareddata is',
     ]);
-    // What the cluster has noted of the former agent: a change of its parameter services is a restart of xcatd.
+    // The CIB records that, with the former agent, a change of the parameter services restarts xcatd.
     t.match(recorded('cib-fenced.xml'), /id="xcat-services_last_0" .* op-force-restart="[^"]* services /);
     const log = await node.run(['crm_simulate', '--simulate', '--xml-file', cibFile]);
     const actions = [...log.matchAll(/Resource action: (\S+)\s+(\S+) on/g)].map(([, id, task]) => `${task} ${id}`);
@@ -228,7 +228,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
   });
 
   await t.test('registration in a live cluster is idempotent and reversible', async (t) => {
-    // The group is not to start: there is no xCAT in these nodes.
+    // The group must not start, because these nodes have no xCAT.
     await node.run(['crm_attribute', '--type', 'crm_config', '--name', 'maintenance-mode', '--update', 'true']);
     await node.run(['cibadmin', '--query']).then((text) => node.writeFile('/root/cib/live-before.xml', text));
     const first = await registrar(node, { action: 'register', request });

@@ -52,7 +52,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 /** Programs are started in lib/host alone; only the log has its own `logger`, so that lib/ocf needs nothing of ours. */
 const mayStartPrograms = ['lib/host', 'lib/ocf/log.ts'];
 
-/** What is cheap enough to be loaded by every monitor, whether it uses it or not. */
+/** The modules that are cheap enough for every monitor to load, even if it does not use them. */
 const cheapToLoad = ['node:fs', 'node:os', 'node:path'];
 
 const shipped = ['xcatha.ts', ...filesBelow('agents'), ...filesBelow('lib')];
@@ -136,7 +136,8 @@ function loadedWith(agent: string): string[] {
     if (!shipped.includes(file)) continue;
     const text = codeOf(file).replace(/\bimport\([^)]*\)/g, '');
     const names = preProcessFile(text, true, true).importedFiles.map(({ fileName }) => fileName);
-    for (const name of [...oursAmong(file, names), ...names.filter((one) => !one.startsWith('.'))]) loaded.add(name);
+    for (const name of [...projectFilesAmong(file, names), ...names.filter((one) => !one.startsWith('.'))])
+      loaded.add(name);
   }
   return [...loaded];
 }
@@ -201,7 +202,7 @@ function codeOf(file: string): string {
 }
 
 /** Source files among imported names, by their path in the source tree. */
-function oursAmong(file: string, names: readonly string[]): string[] {
+function projectFilesAmong(file: string, names: readonly string[]): string[] {
   return names
     .filter((name) => name.startsWith('.') && !name.endsWith('.json'))
     .map((name) => pathOf(join(dirname(file), name)));

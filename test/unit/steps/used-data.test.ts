@@ -10,7 +10,7 @@ import { performSteps } from '../../../lib/steps/runner';
 import { type Step, StepPlan } from '../../../lib/steps/step';
 import { rollbackProblem } from '../../../lib/steps/used-data';
 import { machine, type Program } from '../agents/machine';
-import { onTrial } from '../agents/trial';
+import { runAsSetup } from '../agents/trial';
 import { cibText, sectionOf } from '../cluster/sources';
 import { recordOf } from '../releases/recorded';
 import { options, recordingReporter, sampleContext } from '../setup/samples';
@@ -164,13 +164,13 @@ test('a continued restore does not load its tables over used data', async (t) =>
   t.match(await step?.check(context), { state: 'todo' });
 });
 
-test("the claim of the set-up's agent permits a rollback, and that of Pacemaker's does not", async (t) => {
+test('a rollback is allowed after the set-up has claimed the data, but not after Pacemaker has', async (t) => {
   const node = interrupted(t, { owner: undefined, manifest: finished });
   const parameters = { directory: '/shared', links: '/etc/xcat' };
   await node.run(agent, 'start', parameters);
   await node.run(agent, 'stop', parameters);
   await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
-  await onTrial(agent, 'start', parameters);
-  await onTrial(agent, 'stop', parameters);
+  await runAsSetup(agent, 'start', parameters);
+  await runAsSetup(agent, 'stop', parameters);
   t.equal(await rollBack(planOf, recordingReporter()), true);
 });

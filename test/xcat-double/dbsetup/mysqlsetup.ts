@@ -86,11 +86,11 @@ async function setUp(hostFile: string | undefined, talk: Talk): Promise<void> {
       `SET PASSWORD FOR root@localhost = PASSWORD('${rootPassword}')`,
     ]);
   }
-  const master = await moveOut(talk);
+  const master = await dumpAndStop(talk);
   await statements('Failed creating database', [
     `CREATE DATABASE ${databaseName}`,
     `ALTER DATABASE ${databaseName} DEFAULT CHARACTER SET latin1`,
-    // The account for every other host may log in, and no more.
+    // The account for all other hosts may log in, but has no privileges.
     `CREATE USER ${user} IDENTIFIED BY '${password}'`,
     ...[master, 'localhost'].map((host) => grant(user, host, password)),
     grant('root', master, rootPassword),
@@ -115,7 +115,7 @@ async function requireMariadb(talk: Talk): Promise<void> {
 }
 
 /** Unlike pgsqlsetup, it needs xcatd for the dump. */
-async function moveOut(talk: Talk): Promise<string> {
+async function dumpAndStop(talk: Talk): Promise<string> {
   const isAnswering =
     (await ask({ command: 'tabdump', args: [] }, { out: () => undefined, err: () => undefined })) === 0;
   if (!isAnswering) throw new SetupFailure(` dumpxCATdb -p ${backupDirectory} failed.`);

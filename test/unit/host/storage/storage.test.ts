@@ -60,7 +60,7 @@ test('hung storage gives storage-hung within the limit, and the child is killed'
   t.strictSame(await read, 'text', 'storage that answers again is used again');
 });
 
-test('the deadline shortens the limit', async (t) => {
+test('a deadline shortens the timeout of a storage request', async (t) => {
   const shared = fixture(t);
   execFileSync('mkfifo', [join(shared, 'fifo')]);
   fakeClock(t);
@@ -70,7 +70,7 @@ test('the deadline shortens the limit', async (t) => {
 
 test('while a child hangs no second one is started', async (t) => {
   const shared = fixture(t);
-  // This process stands for the child that SIGKILL could not end.
+  // This process plays the child that survived SIGKILL.
   remember(stuckRecord(shared), identify(process.pid));
   setSelfCommand(['/nonexistent/program']);
   const failure = await failureFrom(() => storageOf(shared).read(join(shared, 'file')));

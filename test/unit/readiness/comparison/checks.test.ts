@@ -9,7 +9,7 @@ async function synclists(reports: CheckFacts['comparison']): Promise<string> {
   return `${found?.state}: ${found?.evidence}`;
 }
 
-test('a verdict gives the age of the report, and an old report proves no agreement', async (t) => {
+test('a verdict gives the age of the report, and an old report does not count as agreement', async (t) => {
   const at = Date.parse('2026-11-24') / 1000;
   t.equal(await synclists(comparison()), 'ok: 1 compared with mn1 (its report is 60 s old)');
   t.equal(await synclists(comparison({ at })), 'unknown: 1 compared with mn1 (its report is 24 h old)');
@@ -34,8 +34,8 @@ test('sources that do not fit into a report are a warning', async (t) => {
 
 test('the advice distinguishes a file missing on the active node from one missing after a failover', async (t) => {
   const remedy = async (credentials: Record<string, string>) => {
-    const look = await goodLook({ comparison: comparison({}, { credentials }) });
-    return localStateChecks.find(({ id }) => id === 'nodes-credentials')?.judge(look).remedy;
+    const facts = await goodLook({ comparison: comparison({}, { credentials }) });
+    return localStateChecks.find(({ id }) => id === 'nodes-credentials')?.judge(facts).remedy;
   };
   t.match(await remedy({ alice: 'c', bob: 'd' }), /^while mn2 is active, [^;]*: give the user/);
   t.match(await remedy({}), /^after a failover, xcatd may refuse that user: give the user/);

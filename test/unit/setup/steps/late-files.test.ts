@@ -10,7 +10,7 @@ import { swapIntoPlace } from '../../../../lib/steps/local-copy';
 import { listLocal, localChangesText, mergeIntoShared } from '../../../../lib/steps/switch/covered';
 import { ignoreInCopies, recordListing } from '../../../../lib/steps/switch/listing';
 import { listedSides, uncollectedFiles } from '../../../../lib/xcat/records/listings';
-import { filesIn, startWriter, switchedPath, withoutPatience } from '../../steps/switch/support';
+import { filesIn, startWriter, switchedPath, withoutWaiting } from '../../steps/switch/support';
 import { sampleContext } from '../samples';
 
 const copied = { file: 'old', other: 'other', link: '-> other', 'images/one': 'one' };
@@ -135,7 +135,7 @@ test('a download that is open across the switch is waited for, and arrives whole
 
 test('a job that stays in the covered directory is named, and a later run collects its files', async (t) => {
   const node = await firstNode(t);
-  withoutPatience(t);
+  withoutWaiting(t);
   const { pid, finish } = await startWriter(t, node.path, ':', 'printf new >new');
   await node.attach();
   await node.collect();
@@ -166,7 +166,7 @@ test('files written while the group waits for the last node are reported, and co
   t.strictSame([filesIn(node.source), uncollectedFiles(node.path)], [{ ...copied, new: 'new' }, undefined]);
 });
 
-test('the listings are dropped if nothing was written until the group started', async (t) => {
+test('the file listings are deleted if nothing was written before the group started', async (t) => {
   const node = await firstNode(t);
   await runTimer(t, node.directory, 'mn2');
   t.strictSame(listedSides(), []);
@@ -182,7 +182,7 @@ test("a rollback brings back what was written to the copy, except the set-up's o
   t.strictSame([filesIn(node.path), node.warnings], [{ ...copied, early: 'early', new: 'new', file: 'edited' }, []]);
 });
 
-test('a copy that returns to the local disk gets the late writes of both sides, but no outdated content', async (t) => {
+test('data that is copied back to the local disk gets the late writes of both sides, and no outdated content', async (t) => {
   const node = await firstNode(t);
   node.shell('printf current >"$source/file"; cp -a "$source" install.xcatha-incoming; printf a >"$source/a"');
   node.job('printf b >b; printf er >>file');

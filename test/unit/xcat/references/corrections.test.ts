@@ -12,7 +12,7 @@ const networks = [
 ];
 const all = { node: 'all', xcatmaster: vip };
 
-/** The corrections of a site that is otherwise right. Making them must leave none. */
+/** The corrections for an otherwise correct site. After they are applied, no further ones may be needed. */
 function corrected(changes: TableRows, by = addressing): string[] {
   const tables = { site, networks, noderes: [all], ...changes };
   const found = corrections(tables, by);
@@ -166,7 +166,7 @@ test('the plan for 10,000 nodes is short, and shows no password', async (t) => {
   ]);
 });
 
-test('a further address is entered for its network, and a removal takes it out', async (t) => {
+test('a further address is entered in the tables for its network, and a removal deletes it', async (t) => {
   const six = 'fd00::100';
   const withSix = { ...pair, virtual: [...pair.virtual, { ip: six }] } as const;
   const by = pairAddressing(withSix, ['mn1', 'mn2'], []);
