@@ -131,7 +131,7 @@ $(DOCUMENTS): build/js/.stamp docs/exit-reasons.md $(wildcard crm-templates/*)
 	node build/js/packaging/documents/main.js . $(@D)
 	@touch $@
 
-build/%/THIRD-PARTY-NOTICES: build/js/.stamp
+build/%/THIRD-PARTY-NOTICES: build/js/.stamp $(wildcard packaging/notices/bun/*.txt packaging/notices/bun/licenses/*)
 	@$(CHECK_NODE)
 	@mkdir -p $(@D)
 	node build/js/packaging/notices/main.js $* > $@
