@@ -76,14 +76,14 @@ export const groupManaged: FormerCheck = (facts) => {
   return mergeFindings(ok('nothing is stopped or unmanaged'), ...findings);
 };
 
-export const fencingDevices: FormerCheck = (look, successor) => {
-  const { cib } = clusterOrSkip(look);
+export const fencingDevices: FormerCheck = (facts, successor) => {
+  const { cib } = clusterOrSkip(facts);
   const hasDevice = readFencing(cib).devices.some(({ kind }) => kind !== 'arbiter');
   if (!fencingState(cib).enabled || !hasDevice) throw new NotApplicable('there is no fencing device');
-  return successor(withSituation(look, { fencing: [] }));
+  return successor(withSituation(facts, { fencing: [] }));
 };
 
-export const fencingHistory: FormerCheck = (look, successor) => successor(withSituation(look, { failures: [] }));
+export const fencingHistory: FormerCheck = (facts, successor) => successor(withSituation(facts, { failures: [] }));
 
 function withSituation(facts: CheckFacts, changes: Partial<Situation>): CheckFacts {
   const cluster = clusterOrSkip(facts);

@@ -1,6 +1,6 @@
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Conflict, Observer, type Sight } from '../cluster/observer';
+import { type Conflict, type Observation, Observer } from '../cluster/observer';
 import type { Site, SiteChoices } from '../cluster/site';
 import { Writer } from '../cluster/writer';
 import { waitUntil } from '../lab/processes';
@@ -46,7 +46,7 @@ export class Campaign {
     private readonly observer: Observer,
     private readonly writer: Writer,
     /** The observer's samples, in which xCAT counts as up only if writes succeed too. */
-    private readonly sights: readonly Sight[],
+    private readonly observations: readonly Observation[],
     private readonly log: ClusterLog,
   ) {}
 
@@ -59,10 +59,11 @@ export class Campaign {
     await site.waitActive();
     await site.waitServed();
     const writer = await Writer.start(site, writerPauseMs);
-    const sights: Sight[] = [];
-    const onSight = (sight: Sight) => void sights.push({ ...sight, xcat: sight.xcat && writer.wroteWithin(silenceMs) });
-    const observer = Observer.watch(site, onSight);
-    return new Campaign(site, observer, writer, sights, new ClusterLog(site.lab.nodes));
+    const observations: Observation[] = [];
+    const onObservation = (observation: Observation) =>
+      void observations.push({ ...observation, xcat: observation.xcat && writer.wroteWithin(silenceMs) });
+    const observer = Observer.watch(site, onObservation);
+    return new Campaign(site, observer, writer, observations, new ClusterLog(site.lab.nodes));
   }
 
   /** Stops monitoring. The site keeps running. */
@@ -73,7 +74,7 @@ export class Campaign {
   /** Injects the fault that a seed has at this number, and waits until the pair has recovered or has been repaired. */
   async suffer(seed: string, number: number): Promise<Outcome> {
     const { site, observer } = this;
-    const client = { sights: this.sights, now: () => observer.now(), sleep };
+    const client = { observations: this.observations, now: () => observer.now(), sleep };
     const random = new Random(`${seed}/${number}`);
     const kind = draw(random);
     const cleanedUp = kind.requestsMove ? await cleanUpTarget(site, site.other(await site.waitActive())) : [];
@@ -87,7 +88,7 @@ export class Campaign {
     const log = this.log.news();
     const idle = idleSince(processors);
     const unattended = {
-      sights: client.sights.filter(({ at }) => at >= injectedAt),
+      observations: client.observations.filter(({ at }) => at >= injectedAt),
       possibleAt,
       consequences: await this.consequences(scene, clock, log),
       may: kind.may,

@@ -1,4 +1,4 @@
-import type { Conflict, Sight } from '../cluster/observer';
+import type { Conflict, Observation } from '../cluster/observer';
 import type { Consequence } from './fault';
 
 /** Service should be back this many seconds after the end of a fault. A miss is reported, but breaks no invariant. */
@@ -13,7 +13,7 @@ export interface Violation {
 
 /** The observations from a fault until the recovery or the timeout. Times are by the observer's clock. */
 export interface Course {
-  readonly sights: readonly Sight[];
+  readonly observations: readonly Observation[];
   readonly conflicts: readonly Conflict[];
   /** When service was possible again. */
   readonly possibleAt: number;
@@ -34,13 +34,18 @@ const lastingMs = 15_000;
  * The seconds without service after service became possible, or undefined if it did not return. Later outages, such as that of a delayed
  * move, are added. A single failed sample is attributed to load and ignored.
  */
-export function secondsToService({ sights, possibleAt }: Pick<Course, 'sights' | 'possibleAt'>): number | undefined {
-  const fails = (sight: Sight | undefined) => sight !== undefined && !(sight.dns && sight.xcat);
-  const isOut = (index: number) => fails(sights[index]) && (fails(sights[index - 1]) || fails(sights[index + 1]));
+export function secondsToService({
+  observations,
+  possibleAt,
+}: Pick<Course, 'observations' | 'possibleAt'>): number | undefined {
+  const fails = (observation: Observation | undefined) =>
+    observation !== undefined && !(observation.dns && observation.xcat);
+  const isOut = (index: number) =>
+    fails(observations[index]) && (fails(observations[index - 1]) || fails(observations[index + 1]));
   let without = 0;
   let backAt = Number.NEGATIVE_INFINITY;
-  for (const index of [...sights.keys()].filter(isOut)) {
-    const [before, after] = [sights[index - 1]?.at ?? 0, sights[index + 1]?.at];
+  for (const index of [...observations.keys()].filter(isOut)) {
+    const [before, after] = [observations[index - 1]?.at ?? 0, observations[index + 1]?.at];
     if (after === undefined) return undefined;
     const lostAt = before - backAt < lastingMs ? backAt : before;
     without += Math.max(0, after - Math.max(possibleAt, lostAt));

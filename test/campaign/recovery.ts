@@ -1,12 +1,12 @@
 import { xcatdTitles } from '../../lib/services/xcatd/service';
-import type { Sight } from '../cluster/observer';
+import type { Observation } from '../cluster/observer';
 import { members, type Site } from '../cluster/site';
 import type { LabNode } from '../lab';
 import { processTitles, suspendedPrograms } from '../lab/insight';
 
 /** What a client sees, and its clock (ms). */
 export interface Client {
-  readonly sights: readonly Sight[];
+  readonly observations: readonly Observation[];
   now(): number;
   sleep(ms: number): Promise<unknown>;
 }
@@ -56,8 +56,8 @@ export async function waitForRecovery(site: Site, client: Client, faultEndedAt: 
   }
 }
 
-function isServed({ sights }: Client, looks: number): boolean {
-  const last = sights.slice(-looks);
+function isServed({ observations }: Client, looks: number): boolean {
+  const last = observations.slice(-looks);
   return last.length === looks && last.every(({ dns, xcat }) => dns && xcat);
 }
 

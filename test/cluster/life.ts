@@ -171,7 +171,9 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
       t.equal(await probeResult(back, member), 7, `the probe of ${member} said that it does not run there`);
     }
     t.same(await daemons(), pids, 'xcatd and DNS were not restarted');
-    const holders = observer.sights.filter(({ at }) => at >= since).map((sight) => sight.holders.join());
+    const holders = observer.observations
+      .filter(({ at }) => at >= since)
+      .map((observation) => observation.holders.join());
     t.same([...new Set(holders)], [active.name], 'the virtual address stayed where it was');
     await site.waitServed();
   });
@@ -202,7 +204,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
 
   test('the address and the data were never on both nodes', async (t) => {
     await observer.end();
-    t.ok(observer.sights.length > 30, `the observer took ${observer.sights.length} samples`);
+    t.ok(observer.observations.length > 30, `the observer took ${observer.observations.length} samples`);
     t.same(observer.conflicts(), []);
   });
 

@@ -82,7 +82,7 @@ test('the name server dies six times: xCAT answers throughout', async (t) => {
   }
   t.equal(observer.outage('xcat', since), 0);
   t.ok(
-    observer.sights.some(({ at }) => at >= since),
+    observer.observations.some(({ at }) => at >= since),
     'xCAT was asked meanwhile',
   );
   t.equal((await site.waitActive()).name, active.name, 'nothing has moved');

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Places, Site } from './site';
 
 /** One sample from a client on the network. `at` is in ms since the observer started. */
-export interface Sight {
+export interface Observation {
   readonly at: number;
   readonly dns: boolean;
   readonly xcat: boolean;
@@ -25,7 +25,7 @@ const askEveryMs = 800;
  * writers are ever on both nodes.
  */
 export class Observer {
-  readonly sights: Sight[] = [];
+  readonly observations: Observation[] = [];
   readonly #conflicts: Conflict[] = [];
   #watching = true;
   /** Cancels the wait for xcatd's answer. */
@@ -35,12 +35,12 @@ export class Observer {
 
   private constructor(
     private readonly site: Site,
-    private readonly onSight: (sight: Sight) => void,
+    private readonly onObservation: (observation: Observation) => void,
   ) {}
 
   /** Starts monitoring, and passes each sample to the callback. */
-  static watch(site: Site, onSight: (sight: Sight) => void = () => undefined): Observer {
-    const observer = new Observer(site, onSight);
+  static watch(site: Site, onObservation: (observation: Observation) => void = () => undefined): Observer {
+    const observer = new Observer(site, onObservation);
     observer.#done = Promise.all([observer.#look(), observer.#compare()]);
     // end() reports errors. They are ignored if the lab is taken down first.
     observer.#done.catch(() => undefined);
@@ -56,9 +56,9 @@ export class Observer {
     while (this.#watching) {
       const at = this.now();
       const [name, xcat] = await Promise.all([this.site.client.resolve(this.site.fullName), this.#xcatAnswers()]);
-      const sight = { at, dns: name === this.site.lab.vip, xcat, holders: this.site.holders() };
-      this.sights.push(sight);
-      this.onSight(sight);
+      const observation = { at, dns: name === this.site.lab.vip, xcat, holders: this.site.holders() };
+      this.observations.push(observation);
+      this.onObservation(observation);
       await sleep(askEveryMs);
     }
   }
@@ -90,10 +90,10 @@ export class Observer {
 
   /** The length of a service's outage after `since` (ms): from the first failed sample to the sample after the last failed one. */
   outage(service: 'dns' | 'xcat', since: number): number {
-    const after = this.sights.filter((sight) => sight.at >= since);
-    const first = after.find((sight) => !sight[service]);
-    const last = after.findLast((sight) => !sight[service]);
-    const back = last && after.find((sight) => sight.at > last.at);
+    const after = this.observations.filter((observation) => observation.at >= since);
+    const first = after.find((observation) => !observation[service]);
+    const last = after.findLast((observation) => !observation[service]);
+    const back = last && after.find((observation) => observation.at > last.at);
     return first ? (back?.at ?? this.now()) - first.at : 0;
   }
 

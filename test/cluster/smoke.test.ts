@@ -62,7 +62,7 @@ test('the failed node rejoins as the passive node, and xcatd is not restarted', 
 
 test('the address and the data were never on both nodes', async (t) => {
   await observer.end();
-  t.same([...new Set(observer.sights.flatMap(({ holders }) => holders))], ['mn1', 'mn2']);
+  t.same([...new Set(observer.observations.flatMap(({ holders }) => holders))], ['mn1', 'mn2']);
   t.same(observer.conflicts(), []);
 });
 

@@ -12,7 +12,7 @@ setFileTimeout(1_800_000);
 let site: Site;
 let active: LabNode;
 
-test('a pair whose fencing devices xcatha-setup registers', async (t) => {
+test('the set-up registers the fencing devices of a new pair', async (t) => {
   const fences = ['mn1', 'mn2'].flatMap((node) => ['--fence', `${node}=fence_lab`]);
   site = await Site.fresh('tie', (line) => t.comment(line), { words: [...fences, '--prefer', 'mn2'], tuned: false });
   const [any] = site.lab.nodes as [LabNode];

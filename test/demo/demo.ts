@@ -16,7 +16,7 @@ async function demo(): Promise<void> {
   const stage = new Stage();
   stage.title('Two fresh hosts with xCAT, corosync and Pacemaker');
   const site = await Site.fresh('demo', (line) => stage.say(line));
-  const observer = Observer.watch(site, (sight) => stage.show(sight));
+  const observer = Observer.watch(site, (observation) => stage.show(observation));
   try {
     await play(site, observer, stage);
   } finally {

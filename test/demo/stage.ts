@@ -1,4 +1,4 @@
-import type { Observer, Sight } from '../cluster/observer';
+import type { Observation, Observer } from '../cluster/observer';
 import type { PrintedLine } from './recording';
 
 interface Step {
@@ -30,7 +30,7 @@ export class Stage {
   }
 
   /** What a client sees, whenever it changes. */
-  show({ dns, xcat, holders }: Sight): void {
+  show({ dns, xcat, holders }: Observation): void {
     const mark = (works: boolean) => (works ? 'answers' : '   -   ');
     const where = holders.length === 0 ? 'nowhere' : holders.join(' AND ');
     const text = `address: ${where.padEnd(8)} DNS: ${mark(dns)}  xCAT: ${mark(xcat)}`;

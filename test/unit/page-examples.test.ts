@@ -7,7 +7,7 @@ import { describeDrill } from '../../lib/cli/drill';
 import { describePlan } from '../../lib/cli/plan';
 import { describeStatus } from '../../lib/cli/status';
 import { emptyLog } from '../../lib/cluster/state/log';
-import { checked, goodLook } from './check/samples';
+import { checked, goodFacts } from './check/samples';
 import { sampleContext } from './setup/samples';
 import { sourceTree } from './support';
 
@@ -24,7 +24,7 @@ function exampleIn(page: string): string {
 
 test('the README shows the status of a healthy pair', async (t) => {
   const report = buildStatusReport({
-    ...(await goodLook()),
+    ...(await goodFacts()),
     log: emptyLog,
     readiness: [{ node: 'mn2', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] }],
     retrying: { known: undefined },
@@ -50,7 +50,7 @@ test('the README shows the status of a healthy pair', async (t) => {
 });
 
 test('the list of checks shows a warning as check prints it', async (t) => {
-  const facts = await goodLook({ time: { known: { service: 'chrony', synchronised: false } } });
+  const facts = await goodFacts({ time: { known: { service: 'chrony', synchronised: false } } });
   const withoutCounts = (text: string) => text.replace(/\d+ (?=checks|skipped|ok)/g, '');
   t.equal(withoutCounts(exampleIn('docs/checks.md')), withoutCounts(describeResults(checked(facts), plain, 'found')));
 });

@@ -29,17 +29,17 @@ const risk = 'a node that is cut off may still write to the shared data';
 
 /** Fencing: the only guarantee that two nodes never write the same data. */
 export const fencingChecks: readonly Check[] = [
-  check('fencing-enabled', 'fencing is turned on', (look) => {
-    const { cib } = clusterOrSkip(look);
+  check('fencing-enabled', 'fencing is turned on', (facts) => {
+    const { cib } = clusterOrSkip(facts);
     const { enabled, offBy } = fencingState(cib);
     if (!enabled) return problem(`${offBy}=false`, remedy`${risk}: ${{ setProperty: { name: offBy, value: 'true' } }}`);
     return startupFinding(cib) ?? ok(`${offBy} is not false`);
   }),
-  check('fencing-devices', 'each node has a fencing device', (look) => {
-    const { clusterNodes } = clusterOrSkip(look);
-    const fencing = fencingOrSkip(look);
+  check('fencing-devices', 'each node has a fencing device', (facts) => {
+    const { clusterNodes } = clusterOrSkip(facts);
+    const fencing = fencingOrSkip(facts);
     const devices = actingDevices(fencing).map(({ id }) => id);
-    const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node, look.corosync ?? '') ?? []);
+    const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node, facts.corosync ?? '') ?? []);
     if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
       return problem(
         'the cluster has no fencing device',
@@ -52,12 +52,12 @@ export const fencingChecks: readonly Check[] = [
       ...gaps.map((gap) =>
         problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
       ),
-      ...(gaps.length > 0 ? [] : obstaclesFor('fencing-devices', look)),
+      ...(gaps.length > 0 ? [] : obstaclesFor('fencing-devices', facts)),
     );
   }),
-  check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (look) => {
-    const fencing = fencingOrSkip(look);
-    const nodes = clusterOrSkip(look).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
+  check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (facts) => {
+    const fencing = fencingOrSkip(facts);
+    const nodes = clusterOrSkip(facts).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
     if (nodes.length === 0) throw new NotApplicable(`no fencing level has ${arbiterId}`);
     const unused = nodes.flatMap((node) =>
       unusedDevices(fencing, node).map((device) =>
@@ -93,8 +93,8 @@ export const fencingChecks: readonly Check[] = [
       ...unadapted,
     );
   }),
-  check('fencing-placement', 'no fencing device runs on the only node that it fences', (look) => {
-    const devices = actingDevices(fencingOrSkip(look));
+  check('fencing-placement', 'no fencing device runs on the only node that it fences', (facts) => {
+    const devices = actingDevices(fencingOrSkip(facts));
     if (devices.length === 0) throw new NotApplicable('there is no fencing device');
     // A node needs a device that provides unfencing to unfence itself.
     const own = devices
@@ -114,19 +114,19 @@ export const fencingChecks: readonly Check[] = [
       )}`,
     );
   }),
-  check('fencing-tie', 'an isolated node does not fence the healthy one', (look) => {
-    const cluster = clusterOrSkip(look);
-    const fencing = fencingOrSkip(look);
+  check('fencing-tie', 'an isolated node does not fence the healthy one', (facts) => {
+    const cluster = clusterOrSkip(facts);
+    const fencing = fencingOrSkip(facts);
     if (actingDevices(fencing).length === 0 || !fencingState(cluster.cib).enabled)
       throw new NotApplicable('there is no fencing');
     if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
-    if (hasQuorumDevice(look.corosync ?? '')) return ok('a quorum device decides');
+    if (hasQuorumDevice(facts.corosync ?? '')) return ok('a quorum device decides');
     // A delay only decides who fences first: with priority-fencing-delay, a management node that has lost its network fences the healthy
     // node.
     if (cluster.clusterNodes.every((node) => isGuarded(fencing, node)))
-      return staleAddressFinding(fencing, look) ?? headStartFinding(fencing);
+      return staleAddressFinding(fencing, facts) ?? headStartFinding(fencing);
     const commands = arbiterCommands(fencing, cluster.clusterNodes, {
-      ip: look.settings?.ip ?? 'ADDRESS',
+      ip: facts.settings?.ip ?? 'ADDRESS',
       ...pingParameter(cluster.cib),
     });
     return warning(
@@ -134,8 +134,8 @@ export const fencingChecks: readonly Check[] = [
       remedy`an active node that has lost its network may fence the healthy node: ${joinRemedies(commands, ', then ')}`,
     );
   }),
-  check('fencing-failures', 'no fencing device and no fencing action has failed', (look) => {
-    const cluster = clusterOrSkip(look);
+  check('fencing-failures', 'no fencing device and no fencing action has failed', (facts) => {
+    const cluster = clusterOrSkip(facts);
     const { cib, situation } = cluster;
     const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
     const failed = watched.flatMap((device) =>
@@ -158,8 +158,8 @@ export const fencingChecks: readonly Check[] = [
   }),
 ];
 
-function fencingOrSkip(look: Facts): Fencing {
-  return readFencing(clusterOrSkip(look).cib, valueIfKnown(look.fenceTraits));
+function fencingOrSkip(facts: Facts): Fencing {
+  return readFencing(clusterOrSkip(facts).cib, valueIfKnown(facts.fenceTraits));
 }
 
 /** The enabled devices that another node operates. */

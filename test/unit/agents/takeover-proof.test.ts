@@ -209,7 +209,7 @@ for (const [what, peer] of Object.entries(withoutFencer)) {
   });
 }
 
-test('a request that cannot be written is reported', async (t) => {
+test('a fencing request that cannot be written to the CIB is reported', async (t) => {
   t.match(await takeOver(t, { failing: ['cibadmin'] }), { code: 1, reason: /--reboot mn2$/, owner: 'mn2' });
 });
 
@@ -265,7 +265,7 @@ test('a stop releases the directory that was attached, whatever the parameter sa
 /** Returns a node's last flush report, after it has held the data from uptime 100 to 200 and `then` has run. */
 async function reportAfter(t: Test, then: (node: Machine) => unknown, beforeStop = () => {}): Promise<string> {
   let report = 'this-boot/0';
-  await t.test('the former owner', async (t) => {
+  await t.test('the former owner holds the data and stops', async (t) => {
     const attrd_updater: Program = (args) => {
       if (args[1] === 'xcatha-flushed-shared') report = valueIn(args);
       return undefined;

@@ -9,7 +9,7 @@ import { saveCommandResult } from '../../../lib/services/data/save-state';
 import { running } from '../../../lib/services/running';
 import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
 import { unitFacts } from '../../../lib/site/facts/host';
-import { checked, goodLook } from '../check/samples';
+import { checked, goodFacts } from '../check/samples';
 import { type Machine, machine } from './machine';
 
 const titles = [
@@ -161,7 +161,7 @@ test('a unit that an xCAT command has enabled is disabled by the deep monitor, o
 });
 
 test('check reports an enabled unit only if nothing would disable it after a crash', async (t) => {
-  const good = await goodLook();
+  const good = await goodFacts();
   const mn1 = await node(t);
   const state = async (enabled: boolean) => {
     const units = { known: await unitFacts('sqlite', Deadline.in(60_000)) };

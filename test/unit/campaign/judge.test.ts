@@ -1,11 +1,11 @@
 import { test } from 'tap';
 import { failedStopsIn } from '../../campaign/cluster-log';
 import { type Course, secondsToService, violations } from '../../campaign/judge';
-import type { Sight } from '../../cluster/observer';
+import type { Observation } from '../../cluster/observer';
 import { lostWrites } from '../../cluster/writer';
 
 /** Samples half a second apart: + both answer, d no DNS, x no xCAT, - neither. */
-function samples(answers: string): Sight[] {
+function samples(answers: string): Observation[] {
   return [...answers].map((answer, index) => ({
     at: index * 500,
     dns: '+x'.includes(answer),
@@ -16,7 +16,7 @@ function samples(answers: string): Sight[] {
 
 /** A power cut followed by a clean recovery. */
 const cleanRecovery: Course = {
-  sights: samples('+-----xx++++'),
+  observations: samples('+-----xx++++'),
   conflicts: [],
   possibleAt: 0,
   lost: [],
@@ -48,7 +48,7 @@ test('a violation of each invariant is reported with its details', async (t) => 
   );
   breaks({ lost: [7, 8] }, 'lost write', '2 acknowledged writes are missing');
   breaks({ lost: undefined }, 'not verified', "xCAT's tables could not be read");
-  breaks({ sights: samples('+---'), problem: 'no service' }, 'manual repair', 'no service');
+  breaks({ observations: samples('+---'), problem: 'no service' }, 'manual repair', 'no service');
   breaks({ problem: 'mn1 has no power' }, 'manual repair', 'mn1 has no power');
   breaks({ may: ['a move'] }, 'unexpected reaction', 'fencing, mn1');
   breaks({ may: ['fencing'] }, 'unexpected reaction', 'a move, mn1 to mn2');
@@ -60,22 +60,26 @@ test('a violation of each invariant is reported with its details', async (t) => 
 });
 
 test('late service breaks no invariant', async (t) => {
-  const late = { ...cleanRecovery, sights: samples(`+${'-'.repeat(199)}++`) };
+  const late = { ...cleanRecovery, observations: samples(`+${'-'.repeat(199)}++`) };
   t.equal(secondsToService(late), 100);
   t.same(violations(late), []);
   t.equal(
-    secondsToService({ ...cleanRecovery, sights: samples('+---') }),
+    secondsToService({ ...cleanRecovery, observations: samples('+---') }),
     undefined,
     'service that never returns has no time',
   );
 });
 
 test('the time to service runs from the moment that service is possible to the end of the last outage', async (t) => {
-  t.equal(secondsToService({ sights: samples('+--++--++'), possibleAt: 1000 }), 2.5);
-  t.equal(secondsToService({ sights: samples('+--+++'), possibleAt: 2000 }), 0, 'service returned before that moment');
-  t.equal(secondsToService({ sights: samples('+++++--+'), possibleAt: 0 }), 1.5, 'the outage began later');
+  t.equal(secondsToService({ observations: samples('+--++--++'), possibleAt: 1000 }), 2.5);
   t.equal(
-    secondsToService({ sights: samples('+-+++x+'), possibleAt: 0 }),
+    secondsToService({ observations: samples('+--+++'), possibleAt: 2000 }),
+    0,
+    'service returned before that moment',
+  );
+  t.equal(secondsToService({ observations: samples('+++++--+'), possibleAt: 0 }), 1.5, 'the outage began later');
+  t.equal(
+    secondsToService({ observations: samples('+-+++x+'), possibleAt: 0 }),
     0,
     'a single failed sample is attributed to load',
   );
@@ -83,9 +87,13 @@ test('the time to service runs from the moment that service is possible to the e
 
 test('two outages with lasting service between them are added up', async (t) => {
   const twice = (between: number) => samples(`+---${'+'.repeat(between)}-----+`);
-  t.equal(secondsToService({ sights: twice(61), possibleAt: 0 }), 5);
-  t.equal(secondsToService({ sights: twice(61), possibleAt: 10_000 }), 3, 'only what came after service was possible');
-  t.equal(secondsToService({ sights: twice(29), possibleAt: 0 }), 19, '14 s of service does not end an outage');
+  t.equal(secondsToService({ observations: twice(61), possibleAt: 0 }), 5);
+  t.equal(
+    secondsToService({ observations: twice(61), possibleAt: 10_000 }),
+    3,
+    'only what came after service was possible',
+  );
+  t.equal(secondsToService({ observations: twice(29), possibleAt: 0 }), 19, '14 s of service does not end an outage');
 });
 
 test('an acknowledged write is lost unless the table has it or a later write to the same key', async (t) => {

@@ -18,7 +18,7 @@ test('a request that hangs on a host without power does not hide the outage', as
   const observer = Observer.watch(site as unknown as Site);
   holders = [];
   const since = observer.now();
-  await waitUntil(() => observer.sights.length > 1, 60_000, 'the client has asked again');
+  await waitUntil(() => observer.observations.length > 1, 60_000, 'the client has asked again');
   t.ok(observer.outage('xcat', since) > 0);
   t.ok(observer.outage('dns', since) > 0);
   await observer.end();

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { xcatdTitles } from '../../../lib/services/xcatd/service';
 import { bannedResources } from '../../campaign/bans';
-import type { Sight } from '../../cluster/observer';
+import type { Observation } from '../../cluster/observer';
 import type { Site } from '../../cluster/site';
 
 /** Waits, on a fake clock, for a pair whose node mn1 has lost its power. It serves from `takeoverAt` on, or as soon as mn1 is back. */
@@ -11,11 +11,11 @@ async function recover(t: Test, { takeoverAt = Number.POSITIVE_INFINITY, quorate
   });
   let now = 0;
   let bootedAt: number | undefined;
-  const sights: Sight[] = [];
+  const observations: Observation[] = [];
   const sleep = async (ms: number) => {
     now += ms;
     const serves = now >= takeoverAt || bootedAt !== undefined;
-    sights.push({ at: now, dns: serves, xcat: serves, holders: [] });
+    observations.push({ at: now, dns: serves, xcat: serves, holders: [] });
   };
   const boot = async () => {
     now += 5000;
@@ -33,7 +33,7 @@ async function recover(t: Test, { takeoverAt = Number.POSITIVE_INFINITY, quorate
   });
   const lab = { vip: '10.88.0.100', nodes: [mn1, mn2], node: () => mn2, cluster: { status } };
   const site = { lab, names: {}, engine: {} } as unknown as Site;
-  return { ...(await waitForRecovery(site, { sights, now: () => now, sleep }, 0)), bootedAt };
+  return { ...(await waitForRecovery(site, { observations, now: () => now, sleep }, 0)), bootedAt };
 }
 
 test('a slow takeover needs no repair, and the lost node boots only after it', async (t) => {

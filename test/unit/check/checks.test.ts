@@ -5,7 +5,7 @@ import { valueOrSkip } from '../../../lib/site/fact';
 import type { Severity } from '../../../lib/site/finding';
 import { defects } from './defects';
 import { constraint, type Defect, inCib } from './defects/edits';
-import { checked, goodLook, passiveLook, record } from './samples';
+import { checked, goodFacts, passiveFacts, record } from './samples';
 
 /** The checks that do not apply to an active node on SQLite whose directory the cluster does not mount. */
 const skippedOnActive = [
@@ -58,17 +58,17 @@ function idsOf(results: ReturnType<typeof checked>, ...wanted: Severity[]): stri
 }
 
 test('a healthy pair passes all checks on the active and the passive node', async (t) => {
-  const active = checked(await goodLook());
+  const active = checked(await goodFacts());
   t.same(idsOf(active, 'unknown', 'warning', 'problem'), []);
   t.same(idsOf(active, 'skipped'), skippedOnActive);
   t.equal(exitCodeOf(active.map(({ state }) => state)), 0);
-  const passive = checked(await passiveLook());
+  const passive = checked(await passiveFacts());
   t.same(idsOf(passive, 'unknown', 'warning', 'problem'), []);
   t.same(idsOf(passive, 'skipped'), skippedOnPassive);
 });
 
 test('before the set-up, a node without a cluster gets one warning and no problem or unknown result', async (t) => {
-  const good = await goodLook();
+  const good = await goodFacts();
   const results = checked({
     ...good,
     role: 'plain',
@@ -88,21 +88,21 @@ test('before the set-up, a node without a cluster gets one warning and no proble
 });
 
 test('a cluster that does not answer is a problem on a node that is set up', async (t) => {
-  const results = checked(await passiveLook({ cluster: { why: 'the cluster does not answer' } }));
+  const results = checked(await passiveFacts({ cluster: { why: 'the cluster does not answer' } }));
   t.same(idsOf(results, 'problem'), ['cluster-running']);
   t.ok(idsOf(results, 'skipped').includes('fencing-enabled'), 'checks that need the cluster are skipped');
   t.same(idsOf(results, 'unknown'), []);
 });
 
 test('hung storage is reported by storage-answers, and the checks that read it are skipped', async (t) => {
-  const results = checked(await passiveLook({ storage: { why: 'the storage under /shared/xcat hangs' } }));
+  const results = checked(await passiveFacts({ storage: { why: 'the storage under /shared/xcat hangs' } }));
   t.same(idsOf(results, 'problem'), ['storage-answers']);
   t.ok(idsOf(results, 'skipped').includes('data-set'));
   t.same(idsOf(results, 'unknown'), []);
 });
 
 test('the record of a node that has left the cluster is ignored', async (t) => {
-  const look = await goodLook();
+  const look = await goodFacts();
   const facts = 'known' in look.storage ? look.storage.known : undefined;
   if (!facts) throw new Error('the sample has storage');
   const records = [...facts.records, record('mn0', { hostname: 'old', set: 'set-0', xcatVersion: '2.0' })];
@@ -111,7 +111,7 @@ test('the record of a node that has left the cluster is ignored', async (t) => {
 });
 
 test('a check that throws is unknown, with the reason, and the others go on', async (t) => {
-  const results = checked(await goodLook({ time: { why: 'no such bus' }, tools: { why: 'no such directory' } }));
+  const results = checked(await goodFacts({ time: { why: 'no such bus' }, tools: { why: 'no such directory' } }));
   t.same(idsOf(results, 'unknown'), ['tools-installed', 'time-service', 'time-synchronised']);
   t.equal(results.find(({ id }) => id === 'time-service')?.evidence, 'no such bus');
   t.equal(exitCodeOf(results.map(({ state }) => state)), 1);
@@ -122,7 +122,7 @@ test('each defect is reported by its own check, and by no other', async (t) => {
 });
 
 async function assertReported(t: Test, { id, state, evidence, look, edits, also = [], on }: Defect): Promise<void> {
-  const make = on === 'passive' ? passiveLook : goodLook;
+  const make = on === 'passive' ? passiveFacts : goodFacts;
   const good = await make({}, edits);
   const results = checked({ ...good, ...look?.(good) });
   const own = results.find((result) => result.id === id);
@@ -150,7 +150,7 @@ test('every check has a test with a defect', async (t) => {
     'drbd-settings',
   ]);
   t.same(
-    checked(await goodLook())
+    checked(await goodFacts())
       .map(({ id }) => id)
       .filter((id) => !found.has(id)),
     [],
@@ -158,16 +158,16 @@ test('every check has a test with a defect', async (t) => {
 });
 
 test('harmless variations of a healthy pair cause no warning', async (t) => {
-  const alarms = async (...given: Parameters<typeof goodLook>) =>
-    idsOf(checked(await goodLook(...given)), 'unknown', 'warning', 'problem');
-  const certificates = valueOrSkip((await goodLook()).certificates).map((one) => ({ ...one, names: ['mn1'] }));
+  const alarms = async (...given: Parameters<typeof goodFacts>) =>
+    idsOf(checked(await goodFacts(...given)), 'unknown', 'warning', 'problem');
+  const certificates = valueOrSkip((await goodFacts()).certificates).map((one) => ({ ...one, names: ['mn1'] }));
   t.same(await alarms({ certificates: { known: certificates } }), [], "the certificate has the first host's name");
   const bans = ['mn1', 'mn2'].map(
     (node) => `<rsc_location id="${node}-no" rsc-pattern="^lustre" node="${node}" score="-INFINITY"/>`,
   );
   t.same(await alarms({}, constraint(bans.join(''))), [], 'a ban of other resources');
   for (const value of ['no', '0', 'OFF']) {
-    const look = await goodLook(
+    const look = await goodFacts(
       {},
       inCib('<nvpair name="ip"', `<nvpair id="h" name="set_hostname" value="${value}"/>$&`),
     );
@@ -183,7 +183,7 @@ test('watchdog fencing satisfies fencing-devices without a fence device', async 
       .replace('name="have-watchdog" value="false"', 'name="have-watchdog" value="true"')
       .replace('name="dc-deadtime" value="2s"', 'name="stonith-watchdog-timeout" value="10s"');
   const verdict = async (cib: (text: string) => string, corosync = 'quorum {\n  device {\n    model: net\n  }\n}\n') =>
-    checked(await goodLook({ corosync }, { cib })).find(({ id }) => id === 'fencing-devices')?.state;
+    checked(await goodFacts({ corosync }, { cib })).find(({ id }) => id === 'fencing-devices')?.state;
   t.equal(await verdict(watchdog), 'ok');
   t.equal(await verdict(watchdog, ''), 'problem', 'on two nodes only with a quorum device');
   t.equal(await verdict((text) => watchdog(text).replace('value="10s"', 'value="0s"')), 'problem');
@@ -193,7 +193,7 @@ test('without fence-xcatha, a quorum device settles a fence race but a fencing d
   const noArbiter = (text: string) => text.replace(/<primitive id="fence-xcatha"[^>]*>/, '');
   const bare = (text: string) => noArbiter(text).replace(/<fencing-topology>.*<\/fencing-topology>/, '');
   const verdict = async (cib: (text: string) => string, corosync?: string) => {
-    const look = await goodLook(corosync === undefined ? {} : { corosync }, { cib });
+    const look = await goodFacts(corosync === undefined ? {} : { corosync }, { cib });
     return checked(look).find(({ id }) => id === 'fencing-tie');
   };
   const none = await verdict(bare);
@@ -230,7 +230,7 @@ test('without fence-xcatha, a quorum device settles a fence race but a fencing d
 });
 
 test('group-registered reports a problem if the node is set up but the cluster has no group', async (t) => {
-  const good = await passiveLook(
+  const good = await passiveFacts(
     {},
     {
       mon: (text) => text.replace(/<group id="g-xcat".*<\/group>/s, ''),

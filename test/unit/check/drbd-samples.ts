@@ -2,7 +2,7 @@ import type { CheckFacts } from '../../../lib/check/inspect';
 import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { crmHandlerOf, parseDrbdOptions } from '../../../lib/host/storage/drbd-configuration';
 import { replicationsOf } from '../../../lib/site/facts/replication';
-import { goodLook, lossForecast, passiveLook } from './samples';
+import { goodFacts, lossForecast, passiveFacts } from './samples';
 
 /** A pair on manually configured DRBD, with the group on mn2. Each property overrides a default. */
 export interface Pair {
@@ -74,7 +74,7 @@ exists -`;
 
 const same = (text: string) => text;
 
-export async function drbdLook(pair: Pair = {}): Promise<CheckFacts> {
+export async function drbdFacts(pair: Pair = {}): Promise<CheckFacts> {
   const { on, isLost, cib = same, mon = same, dump = same } = pair;
   const { drbd = `${on ? 'Secondary' : 'Primary'} UpToDate Connected Established UpToDate` } = pair;
   const { roles = isLost ? { mn1: 'Unpromoted' } : { mn1: 'Unpromoted', mn2: 'Promoted' } } = pair;
@@ -85,7 +85,7 @@ export async function drbdLook(pair: Pair = {}): Promise<CheckFacts> {
     text
       .replace(/(name="mn2" id="2") online="true"/, '$1 online="false"')
       .replace(/role="Started"([^>]*>)\s*<node name="mn2"[^>]*>/g, 'role="Stopped"$1');
-  const facts = await (on ? passiveLook : goodLook)(
+  const facts = await (on ? passiveFacts : goodFacts)(
     {},
     {
       cib: (text) =>

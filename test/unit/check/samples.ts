@@ -120,7 +120,7 @@ export const networkdLink = {
 const certificate = { names: ['xcatmn', 'xcatmn.xl.test'], expires: new Date('2046-11-20'), trusted: true };
 
 /** The facts of the active node of a healthy pair. */
-export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
+export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
   const cluster = await clusterOf(edits);
   const settings = configuredSettings(cluster.cib);
   const corosync = ['mn1', 'mn2'].map((name, at) => `node {\nring0_addr: 10.88.0.${at + 1}\nname: ${name}\n}`);
@@ -282,8 +282,8 @@ export async function goodLook(changes: Partial<CheckFacts> = {}, edits: Edits =
 }
 
 /** The facts of the same pair's passive node, mn1. */
-export async function passiveLook(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
-  const facts = await goodLook({}, edits);
+export async function passiveFacts(changes: Partial<CheckFacts> = {}, edits: Edits = {}): Promise<CheckFacts> {
+  const facts = await goodFacts({}, edits);
   const paths = 'known' in facts.paths ? facts.paths.known : [];
   const cluster = 'known' in facts.cluster ? facts.cluster.known : undefined;
   return {

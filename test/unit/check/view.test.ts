@@ -3,12 +3,12 @@ import { exitCodeOf } from '../../../lib/check/inspect';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { type Remedy, remedy, remedyText } from '../../../lib/cluster/remedy';
-import { checked, goodLook } from './samples';
+import { checked, goodFacts } from './samples';
 
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };
 
 test('by default, check prints only warnings and problems with their evidence and advice, and the totals', async (t) => {
-  const results = checked(await goodLook({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
+  const results = checked(await goodFacts({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
   const lines = describeResults(results, plain, 'found').split('\n');
   t.match(lines, [
     'the database',
@@ -23,11 +23,11 @@ test('by default, check prints only warnings and problems with their evidence an
     /^\d+ checks: 1 problem, 1 warning, \d+ skipped, \d+ ok$/,
     '',
   ]);
-  t.match(describeResults(checked(await goodLook()), plain, 'found'), /^\d+ checks: \d+ skipped, \d+ ok\n$/);
+  t.match(describeResults(checked(await goodFacts()), plain, 'found'), /^\d+ checks: \d+ skipped, \d+ ok\n$/);
 });
 
 test('--all prints one line for each check, and --verbose adds the evidence', async (t) => {
-  const results = checked(await goodLook({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
+  const results = checked(await goodFacts({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
   const lines = describeResults(results, plain, 'all').split('\n');
   for (const { id } of results) t.equal(lines.filter((line) => line.includes(` ${id} `)).length, 1, id);
   const at = lines.findIndex((line) => line.startsWith('  problem  xcatd-answers '));
@@ -40,13 +40,13 @@ test('--all prints one line for each check, and --verbose adds the evidence', as
 });
 
 test('the output is coloured only if the terminal supports it', async (t) => {
-  const results = checked(await goodLook({ dumps: { known: [] } }));
+  const results = checked(await goodFacts({ dumps: { known: [] } }));
   t.notMatch(describeResults(results, plain, 'evidence'), /\x1b/);
   t.match(describeResults(results, { ...plain, colour: true }, 'found'), /\x1b\[33mwarning \x1b\[0m database-dump/);
 });
 
 test('--json prints an array with one object per check', async (t) => {
-  const facts = await goodLook();
+  const facts = await goodFacts();
   const results = checked(facts);
   const rows = (JSON.parse(resultsAsJson(results, facts)) as Record<string, string>[]).filter((row) => !row.replacedBy);
   t.equal(rows.length, results.length);
@@ -55,7 +55,7 @@ test('--json prints an array with one object per check', async (t) => {
 
 test('advice uses the syntax of the installed cluster shell', async (t) => {
   const wordsOf = async (shells: Record<string, boolean>) => {
-    const good = await goodLook(
+    const good = await goodFacts(
       {},
       { mon: (text) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"') },
     );

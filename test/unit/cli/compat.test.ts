@@ -22,7 +22,7 @@ import {
   storage,
   tables,
 } from '../check/defects/edits';
-import { checked, goodLook, passiveLook, record } from '../check/samples';
+import { checked, goodFacts, passiveFacts, record } from '../check/samples';
 import { sampleContext } from '../setup/samples';
 
 interface Row {
@@ -41,7 +41,7 @@ function rowsOf(facts: CheckFacts): Row[] {
 }
 
 async function rowsWith({ look, edits, on }: Fault): Promise<Row[]> {
-  const good = await (on === 'passive' ? passiveLook : goodLook)({}, edits);
+  const good = await (on === 'passive' ? passiveFacts : goodFacts)({}, edits);
   return rowsOf({ ...good, ...look?.(good) });
 }
 
@@ -155,8 +155,8 @@ const otherFaults: readonly Fault[] = [
 ];
 
 test('on a healthy pair no alias reports anything, and those of the other node are skipped', async (t) => {
-  const active = rowsOf(await goodLook());
-  const passive = rowsOf(await passiveLook());
+  const active = rowsOf(await goodFacts());
+  const passive = rowsOf(await passiveFacts());
   t.same(aliasesIn([...active, ...passive], 'unknown', 'warning', 'problem'), {});
   const serverOnly = ['nodes-database-version', 'cfgloc-host'];
   t.same(
@@ -180,7 +180,7 @@ test('an alias reports the faults of its own subject, and so does one of its suc
 
 test('every alias is covered by a test fault', async (t) => {
   const covered = new Set(faults.flatMap(([, expected]) => Object.keys(expected)));
-  t.same([...covered].sort(), Object.keys(aliasesIn(rowsOf(await goodLook()), ...states)).sort());
+  t.same([...covered].sort(), Object.keys(aliasesIn(rowsOf(await goodFacts()), ...states)).sort());
 });
 
 test('an alias does not report the other faults of its successor', async (t) => {
@@ -206,7 +206,7 @@ test('an alias is unknown if its facts are unavailable', async (t) => {
 });
 
 test('aliases follow the checks in --json, keep their group, and stay out of the text', async (t) => {
-  const facts = await goodLook();
+  const facts = await goodFacts();
   const results = checked(facts);
   const rows = rowsOf(facts);
   const aliases = rows.slice(results.length);

@@ -3,7 +3,7 @@ import { statusAsMetrics } from '../../../lib/cli/metrics';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import type { Verdict } from '../../../lib/readiness/messages';
 import { readinessOf } from '../../../lib/readiness/verdict';
-import { drbdLook } from '../check/drbd-samples';
+import { drbdFacts } from '../check/drbd-samples';
 import { clusterOf, lossForecast } from '../check/samples';
 
 const ready = { node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] } as const;
@@ -22,7 +22,7 @@ async function inMaintenance() {
 export async function sampleMetrics() {
   const metrics = async (changes: Partial<StatusFacts>, pair = {}) => {
     const report = buildStatusReport({
-      ...(await drbdLook(pair)),
+      ...(await drbdFacts(pair)),
       log: emptyLog,
       readiness: [ready],
       lastBackup: { created: '1970-01-01T00:10:00Z', node: 'mn2', path: '/backup' },

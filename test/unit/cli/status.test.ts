@@ -6,7 +6,7 @@ import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import { valueOrSkip } from '../../../lib/site/fact';
 import { problem } from '../../../lib/site/finding';
-import { clusterOf, type Edits, goodLook, lossForecast, recorded } from '../check/samples';
+import { clusterOf, type Edits, goodFacts, lossForecast, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };
@@ -20,7 +20,7 @@ async function report(
   leaseWaits: string[] = [],
 ): Promise<StatusReport> {
   return buildStatusReport({
-    ...(await goodLook({}, edits)),
+    ...(await goodFacts({}, edits)),
     ...changes,
     log: emptyLog,
     readiness: [],
@@ -77,7 +77,7 @@ test('a failure that "degraded" has overwritten in the CIB is shown from the log
   ];
   const failuresWith = async (edits: Edits) =>
     buildStatusReport({
-      ...(await goodLook({}, edits)),
+      ...(await goodFacts({}, edits)),
       log: { ...emptyLog, operations },
       retrying: { known: undefined },
       leaseWaits: { known: [] },
@@ -187,7 +187,7 @@ test('status reports hung storage, and an owner record that names another node',
   const hung = await report({ storage: { why: 'the storage under /shared/xcat hangs' } });
   t.equal(statusCode(hung), 1);
   t.match(describeStatus(hung, plain, now), /\ndata +the storage under \/shared\/xcat hangs\n/);
-  const good = await goodLook();
+  const good = await goodFacts();
   const storage = {
     known: { ...('known' in good.storage ? good.storage.known : {}), owner: { node: 'mn1', state: 'held' } },
   } as CheckFacts['storage'];
@@ -312,7 +312,7 @@ test('while a restore is unfinished, no node advises starting the group', async 
     cib: (text) => text.replace('<group id="g-xcat">', `<group id="g-xcat">${stoppedByHand}`),
     mon: (text) => text.replace(/(id="xcat-[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/g, '$1 role="Stopped"$2>'),
   };
-  const empty = { ...valueOrSkip((await goodLook()).storage), manifest: undefined };
+  const empty = { ...valueOrSkip((await goodFacts()).storage), manifest: undefined };
   const start = /resource (start|enable) g-xcat/;
   const views: Readonly<Record<string, Partial<CheckFacts>>> = {
     'the restoring node': { storage: { known: empty }, unfinished: { known: true } },

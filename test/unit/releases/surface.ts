@@ -14,7 +14,7 @@ import { scopeOf } from '../../../lib/cluster/configuration/render';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import type { AgentDefinition } from '../../../lib/ocf/agent';
 import { plan, removalPlan } from '../../../lib/setup/plan';
-import { clusterOf, goodLook, recorded } from '../check/samples';
+import { clusterOf, goodFacts, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 import { sampleContext } from '../setup/samples';
 import { sourceTree } from '../support';
@@ -64,7 +64,7 @@ function exitReasons(): string[] {
 }
 
 async function checkNames(): Promise<string[]> {
-  const facts = await goodLook();
+  const facts = await goodFacts();
   const json = resultsAsJson(inspect(facts), facts);
   const rows: { readonly id: string; readonly group: string }[] = JSON.parse(json);
   return [...rows.map(({ id, group }) => `check ${id} in ${group}`), ...jsonKeys('check', json)];
@@ -73,7 +73,7 @@ async function checkNames(): Promise<string[]> {
 /** After a fencing every part of the status has content. */
 async function statusKeys(): Promise<string[]> {
   const situation = await parseSituation(recorded('crm_mon-fenced.xml'));
-  const facts = await goodLook({ cluster: { known: { ...(await clusterOf()), node: 'mn1', situation } } });
+  const facts = await goodFacts({ cluster: { known: { ...(await clusterOf()), node: 'mn1', situation } } });
   return jsonKeys(
     'status',
     statusAsJson(

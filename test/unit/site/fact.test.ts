@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { findingOf } from '../../../lib/check/inspect';
 import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from '../../../lib/site/fact';
 import { ok } from '../../../lib/site/finding';
-import { goodLook } from '../check/samples';
+import { goodFacts } from '../check/samples';
 
 test('a fact is gathered on first use, and only once', async (t) => {
   let calls = 0;
@@ -32,7 +32,7 @@ test('a check is skipped if its fact does not apply, and unknown if gathering it
     const answer = await fact((): string => {
       throw error;
     })();
-    return findingOf(() => ok(valueOrSkip(answer)), await goodLook());
+    return findingOf(() => ok(valueOrSkip(answer)), await goodFacts());
   };
   const evidence = 'the shared directory does not answer';
   t.match(await stateAfter(new NotApplicable(evidence)), { severity: 'skipped', evidence });

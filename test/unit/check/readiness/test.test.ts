@@ -7,9 +7,9 @@ import type { Verdict } from '../../../../lib/readiness/messages';
 import { type Needs, publicPorts, unknownNeeds } from '../../../../lib/readiness/needs';
 import { readinessRules } from '../../../../lib/readiness/rules';
 import { isVerdictNotDue, type Published, readinessOf, withoutFailedDrill } from '../../../../lib/readiness/verdict';
-import { drbdLook } from '../drbd-samples';
+import { drbdFacts } from '../drbd-samples';
 import { comparison } from '../reports';
-import { clusterOf, lossForecast, passiveLook } from '../samples';
+import { clusterOf, lossForecast, passiveFacts } from '../samples';
 
 const service = { programs: [], users: [], groups: [] };
 const needs: Needs = {
@@ -52,7 +52,7 @@ const holder = {
 /** Tests a passive node that is healthy except for `changes`. Returns why it is not ready, and which facts were queried. */
 async function tested(changes: Partial<TestFacts> = {}) {
   const facts: TestFacts = {
-    ...(await passiveLook()),
+    ...(await passiveFacts()),
     exchanged,
     needs: { known: needs },
     consoleServers: ['conserver'],
@@ -88,7 +88,7 @@ test('a healthy node is ready, and neither the database nor the virtual address 
 });
 
 test("DRBD's fence-peer handler is examined on the node that would need it", async (t) => {
-  const { cluster } = await drbdLook({ on: 'mn1', configuration: { hostname: 'mn1.example.org' } });
+  const { cluster } = await drbdFacts({ on: 'mn1', configuration: { hostname: 'mn1.example.org' } });
   t.match((await tested({ cluster })).reasons, [/^drbd-settings: the host name is mn1.example.org/]);
 });
 
@@ -245,7 +245,7 @@ test('a node that the cluster would not choose is not ready, whatever its test s
 test("the advice for a blocked port has firewalld's commands, if it is firewalld that blocks", async (t) => {
   const blocked = [{ protocol: 'udp', port: 53, service: 'named' }];
   const advice = async (firewalld) => {
-    const facts = { ...(await passiveLook()), exchanged: { ...exchanged, blocked }, firewalld };
+    const facts = { ...(await passiveFacts()), exchanged: { ...exchanged, blocked }, firewalld };
     return readinessRules['standby-firewall'](facts as TestFacts)[0].remedy;
   };
   t.equal(

@@ -3,14 +3,14 @@ import { buildStatusReport, statusCode } from '../../../../lib/check/status/repo
 import { describeStatus } from '../../../../lib/cli/status';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import { readinessOf } from '../../../../lib/readiness/verdict';
-import { checked, clusterOf, type Edits, goodLook, lossForecast } from '../samples';
+import { checked, clusterOf, type Edits, goodFacts, lossForecast } from '../samples';
 
 /** `status` on mn1, the passive node. */
 async function status(edits: Edits): Promise<{ code: number; text: string }> {
   const cluster = { ...(await clusterOf(edits)), node: 'mn1' };
   const verdicts = new Map([['mn1', { at: 0, reasons: [], remarks: [] }]]);
   const report = buildStatusReport({
-    ...(await goodLook({ cluster: { known: cluster }, services: { known: [] } }, edits)),
+    ...(await goodFacts({ cluster: { known: cluster }, services: { known: [] } }, edits)),
     log: emptyLog,
     readiness: readinessOf(cluster, lossForecast(cluster), { verdicts, testing: [] }, 10),
     retrying: { known: undefined },
@@ -80,7 +80,7 @@ test('check notes the nodes that only a BMC fences, without a warning', async (t
       .replace('</resources>', `${pdu}$&`)
       .replace('</fencing-topology>', `${second}$&`);
   t.match(
-    checked(await goodLook({}, { cib })).find(({ id }) => id === 'fencing-devices'),
+    checked(await goodFacts({}, { cib })).find(({ id }) => id === 'fencing-devices'),
     { state: 'ok', evidence: 'only a BMC fences mn2, so nothing fails over', advice: /--fence all=.*--sbd/ },
   );
 });

@@ -2,10 +2,10 @@ import { test } from 'tap';
 import type { CheckFacts } from '../../../../lib/check/inspect';
 import { localStateChecks } from '../../../../lib/readiness/comparison/checks';
 import { comparison } from '../../check/reports';
-import { checked, goodLook } from '../../check/samples';
+import { checked, goodFacts } from '../../check/samples';
 
 async function synclists(reports: CheckFacts['comparison']): Promise<string> {
-  const found = checked(await goodLook({ comparison: reports })).find(({ id }) => id === 'nodes-synclists');
+  const found = checked(await goodFacts({ comparison: reports })).find(({ id }) => id === 'nodes-synclists');
   return `${found?.state}: ${found?.evidence}`;
 }
 
@@ -25,7 +25,7 @@ test('a report for other synclists or an earlier boot gives no verdict', async (
 test('sources that do not fit into a report are a warning', async (t) => {
   const { known } = comparison();
   const own = { ...known.own, scope: { ...known.own.scope, omitted: 7 } };
-  const results = checked(await goodLook({ comparison: { known: { ...known, own } } }));
+  const results = checked(await goodFacts({ comparison: { known: { ...known, own } } }));
   t.match(
     results.find(({ id }) => id === 'nodes-reporting'),
     { state: 'warning', evidence: /^7 sources of the synclists, those after \/etc\/passwd, are not compared/ },
@@ -34,7 +34,7 @@ test('sources that do not fit into a report are a warning', async (t) => {
 
 test('the advice distinguishes a file missing on the active node from one missing after a failover', async (t) => {
   const remedy = async (credentials: Record<string, string>) => {
-    const facts = await goodLook({ comparison: comparison({}, { credentials }) });
+    const facts = await goodFacts({ comparison: comparison({}, { credentials }) });
     return localStateChecks.find(({ id }) => id === 'nodes-credentials')?.judge(facts).remedy;
   };
   t.match(await remedy({ alice: 'c', bob: 'd' }), /^while mn2 is active, [^;]*: give the user/);

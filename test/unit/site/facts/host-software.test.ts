@@ -12,7 +12,7 @@ import { installedServices, missingServices, packagesText } from '../../../../li
 import { packagedFileFacts } from '../../../../lib/site/facts/packaged-files';
 import { missingKeaDdns } from '../../../../lib/site/facts/services';
 import { machine, type Program } from '../../agents/machine';
-import { checked, goodLook, networkdLink, passiveLook } from '../../check/samples';
+import { checked, goodFacts, networkdLink, passiveFacts } from '../../check/samples';
 
 const soon = () => Deadline.in(60_000);
 
@@ -147,10 +147,10 @@ test('each command that opens the firewall has a line of its own, below the firs
 
 test('upgrade-unattended and vip-kept are ok when no action is required', async (t) => {
   const result = (facts: Parameters<typeof checked>[0], id: string) => checked(facts).find((one) => one.id === id);
-  t.match(result(await goodLook({ unattended: { known: ['pacemaker'] } }), 'upgrade-unattended'), {
+  t.match(result(await goodFacts({ unattended: { known: ['pacemaker'] } }), 'upgrade-unattended'), {
     state: 'ok',
     advice: /Package-Blacklist \{ "pacemaker"; \};/,
   });
-  const passive = await passiveLook({ networkdLinks: { known: [{ ...networkdLink, keeps: false }] } });
+  const passive = await passiveFacts({ networkdLinks: { known: [{ ...networkdLink, keeps: false }] } });
   t.match(result(passive, 'vip-kept'), { state: 'ok', evidence: /when it starts/ });
 });

@@ -11,7 +11,7 @@ import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
 import { localSet } from '../../../../lib/xcat/records/local-set';
 import { readManifest } from '../../../../lib/xcat/records/manifest';
 import { machine } from '../../agents/machine';
-import { checked, passiveLook } from '../../check/samples';
+import { checked, passiveFacts } from '../../check/samples';
 import { printed } from '../../support';
 
 function resultOf(id: string, facts: CheckFacts) {
@@ -28,7 +28,7 @@ const savedHosts: readonly (readonly [string, string, RegExp | undefined])[] = [
 
 for (const [form, text, evidence] of savedHosts) {
   test(`the name checks handle an /etc/hosts in upper case and with ${form}`, async (t) => {
-    const good = await passiveLook();
+    const good = await passiveFacts();
     machine(t, { files: { '/etc/hosts': text } });
     const facts = { ...good, names: { known: nameFacts(undefined) } };
     t.match(resultOf('nodes-resolve', facts), { state: 'ok' });
@@ -52,7 +52,7 @@ test('the set-up refuses a cfgloc that xCAT cannot read', async (t) => {
 });
 
 test('a cfgloc with a BOM degrades a running xcat-db, fails its start, and is reported by check', async (t) => {
-  const good = await passiveLook();
+  const good = await passiveFacts();
   const files = Object.fromEntries(['site', 'policy', 'nodelist'].map((table) => [`/etc/xcat/${table}.sqlite`, '']));
   const node = machine(t, { files });
   t.match(await node.run(xcatDb, 'start'), { code: 0 });
@@ -67,7 +67,7 @@ test('a cfgloc with a BOM degrades a running xcat-db, fails its start, and is re
 });
 
 test('a manifest with a newer layout asks for an upgrade', async (t) => {
-  const good = await passiveLook();
+  const good = await passiveFacts();
   machine(t, { files: { '/shared/.xcatha/manifest.json': '{"layout":2}' } });
   const storage = await fact(() => readManifest('/shared', Deadline.in(60_000)))();
   if ('known' in storage) throw new Error('the manifest was accepted');

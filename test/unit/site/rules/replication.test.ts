@@ -5,12 +5,12 @@ import { retriedResources } from '../../../../lib/cluster/state/group';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import { destinations } from '../../../../lib/failover/failover-state';
 import { requiredCluster } from '../../../../lib/site/facts/cluster';
-import { drbdLook, fenced, type Pair } from '../../check/drbd-samples';
+import { drbdFacts, fenced, type Pair } from '../../check/drbd-samples';
 import { checked, moveForecast } from '../../check/samples';
 
 /** What status, check and xcatha-failover say on a node of that pair. */
 async function answers(pair: Pair) {
-  const facts = await drbdLook(pair);
+  const facts = await drbdFacts(pair);
   const report = buildStatusReport({
     ...facts,
     log: emptyLog,

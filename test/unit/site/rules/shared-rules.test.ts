@@ -3,7 +3,7 @@ import type { CheckFacts } from '../../../../lib/check/inspect';
 import { fencesOf } from '../../../../lib/cluster/configuration/fencing';
 import { exportsFinding } from '../../../../lib/site/rules/services';
 import { storage } from '../../check/defects/edits';
-import { checked, goodLook, passiveLook } from '../../check/samples';
+import { checked, goodFacts, passiveFacts } from '../../check/samples';
 
 // The set-up and `check` apply the same rules.
 
@@ -16,7 +16,7 @@ test('--sbd needs no disk where the cluster has diskless SBD', async (t) => {
 
 test('a path outside the shared data gets only a note if it is on network storage', async (t) => {
   const outside = { known: [{ namedBy: 'the site table', path: '/net/install', isRemote: true }] };
-  t.match(resultOf('data-outside', await goodLook({ outside })), { state: 'ok', advice: /other node/ });
+  t.match(resultOf('data-outside', await goodFacts({ outside })), { state: 'ok', advice: /other node/ });
 });
 
 test('exports need an fsid unless the file system has a UUID', async (t) => {
@@ -25,7 +25,7 @@ test('exports need an fsid unless the file system has a UUID', async (t) => {
 });
 
 test('check reports a shared directory that is a link, with bind mounts', async (t) => {
-  const good = await goodLook();
+  const good = await goodFacts();
   const linked = { ...good, ...storage({ real: '/mnt/xcat' })(good) };
   const attached = (attach: 'bind' | 'symlink') => ({
     ...linked,
@@ -40,11 +40,11 @@ test('check reports what keeps the group from being registered', async (t) => {
   const rival = replaced('<primitive id="old" class="systemd" type="xcatd"/>');
   const optIn = (text: string) =>
     replaced('')(text).replace('name="dc-deadtime" value="2s"', 'name="symmetric-cluster" value="false"');
-  t.match(resultOf('cluster-conflicts', await passiveLook({}, { cib: rival })), {
+  t.match(resultOf('cluster-conflicts', await passiveFacts({}, { cib: rival })), {
     state: 'problem',
     advice: /crm resource stop old/,
   });
-  t.match(resultOf('cluster-conflicts', await passiveLook({}, { cib: optIn })), {
+  t.match(resultOf('cluster-conflicts', await passiveFacts({}, { cib: optIn })), {
     state: 'problem',
     evidence: /opt-in/,
   });
@@ -52,7 +52,7 @@ test('check reports what keeps the group from being registered', async (t) => {
 
 test('tuning is recommended, without a warning', async (t) => {
   const tuning = async (from: string, to: string) =>
-    resultOf('cluster-tuning', await goodLook({}, { cib: (text) => text.replaceAll(from, to) }));
+    resultOf('cluster-tuning', await goodFacts({}, { cib: (text) => text.replaceAll(from, to) }));
   t.match(await tuning('load-threshold', 'other'), {
     state: 'ok',
     evidence: /^not set: load-threshold$/,
