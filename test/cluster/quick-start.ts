@@ -78,7 +78,9 @@ export function quickStartTests(distribution: Distribution): void {
     copyFileSync(file, join(site.lab.sharedDirectory, basename(file)));
     await distribution.install(site);
     await site.lab.cluster.waitQuorate();
-    t.match(await type(mn2, 'corosync-cmapctl -g runtime.config.totem.consensus'), /= 600$/m, 'the consensus timeout');
+    const settings = await mn2.run(['corosync-cmapctl']);
+    t.match(settings, /^runtime\.config\.totem\.consensus .* = 600$/m);
+    t.match(settings, /\.interface\.0\.knet_ping_interval .* = 100$/m);
   });
 
   test("a site in production, under its first host's own address", async (t) => {
