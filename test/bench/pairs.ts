@@ -1,4 +1,5 @@
 import { createCluster, prepareFencing, setUpPair } from '../cluster/quick-start-steps';
+import { type } from '../cluster/restore';
 import type { Site, SiteChoices } from '../cluster/site';
 import type { Bmcs, LabNode } from '../lab';
 
@@ -34,7 +35,7 @@ export const quickStartPair: Recipe = {
     const bmcs = await prepareFencing(lab);
     await lab.cluster.waitQuorate();
     await setUpPair(lab);
-    await lab.node('mn1').run(['xcatha-setup', '--fence', 'all=fence_lab:pcmk_reboot_action=off']);
+    await type(lab.node('mn1'), 'xcatha-setup --fence all=fence_lab:pcmk_reboot_action=off');
     return { site, bmcs };
   },
 };
