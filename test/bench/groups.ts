@@ -53,5 +53,6 @@ export async function whereStarted(site: Site, side: Side, node?: LabNode): Prom
 
 async function resources(site: Site, side: Side) {
   const status = await site.lab.cluster.status();
-  return status?.resources.filter(({ id }) => id.startsWith(groups[side].prefix)) ?? [];
+  // xcat-ping runs on both nodes, whichever group is active.
+  return status?.resources.filter(({ id }) => id.startsWith(groups[side].prefix) && id !== 'xcat-ping') ?? [];
 }
