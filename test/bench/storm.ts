@@ -3,6 +3,8 @@ import { defineImage, provision } from '../cluster/netboot';
 import type { Site } from '../cluster/site';
 import { ComputeNodes } from '../compute-node';
 import { type BootService, bootServices, type Probe } from '../compute-node/probe';
+import { bmcAddress } from '../lab/bmc';
+import { network } from '../lab/network';
 import { waitUntil } from '../lab/processes';
 import { removeArbiter } from './cluster-settings';
 import { memoryMs } from './compute-nodes';
@@ -14,10 +16,15 @@ import { keepConfiguration } from './stock';
 import { causes, explainHang, type Storm } from './storm-report';
 import { secondsWithout } from './watch';
 
-/** Every second node boots with pxelinux, all by tftp; the others with xNBA, by http. Their addresses avoid the virtual one. */
-const stormNodes = Array.from({ length: 200 }, (_, index) => ({
+const takenAddresses = [network.vip, bmcAddress(0), bmcAddress(1)];
+const freeAddresses = Array.from({ length: 220 }, (_, index) => `10.88.0.${index + 20}`).filter(
+  (address) => !takenAddresses.includes(address),
+);
+
+/** Every second node boots with pxelinux, all by tftp; the others with xNBA, by http. */
+const stormNodes = freeAddresses.slice(0, 200).map((address, index) => ({
   name: `n${index + 1}`,
-  address: `10.88.0.${index + (index < 80 ? 20 : 21)}`,
+  address,
   mac: `52:54:00:00:01:${index.toString(16).padStart(2, '0')}`,
   netboot: index % 2 === 0 ? 'xnba' : 'pxe',
 }));
