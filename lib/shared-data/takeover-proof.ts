@@ -100,7 +100,8 @@ export async function awaitOwnerStopped(
     }
     await deadline.sleep(pauseMs);
   } while (deadline.remaining() > reportingMs);
-  if (hasAskedFencer) throw refusal(`, and fencing it has not succeeded: see stonith_admin --history ${node}`);
+  if (hasAskedFencer)
+    throw refusal(`, and fencing it has not succeeded: see stonith_admin --history ${node} --verbose`);
   throw refusal(`: repair its storage, or fence it with stonith_admin --reboot ${node}`);
 }
 

@@ -13,7 +13,7 @@ import { leaseWaits } from '../../host/storage/delays';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { fencingState } from '../../pacemaker/cib';
-import { distinctEvents } from '../../pacemaker/fencing/history';
+import { distinctEvents, isConfirmation } from '../../pacemaker/fencing/history';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { localTime, localTimeOf } from '../../pacemaker/time';
 import { verdictQuestions } from '../../readiness/check';
@@ -295,6 +295,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     ...movesInEffect(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
     ...(stuck ? [stuck] : []),
     ...storageNotes(cluster, stuck),
+    ...confirmationNotes(cluster),
     ...cluster.situation.nodes.flatMap((node) => (node.unclean ? (nodeFinding(node.name, node) ?? []) : [])),
   ];
 }
@@ -329,6 +330,17 @@ function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
     .flatMap((node) => (isAvailable(cluster, node) && copyFinding(cluster, node)) || [])
     .filter(({ evidence }) => !said?.evidence.includes(evidence));
   return findings.length > 0 ? [mergeFindings(...findings)] : [];
+}
+
+/** `stonith_admin --confirm` does not end the attempt that is under way, and Pacemaker starts nothing until that has ended. */
+function confirmationNotes({ situation: { resources, fencing } }: Cluster): Note[] {
+  if (resources.some(({ nodes }) => nodes.length > 0)) return [];
+  const confirmed = new Set(fencing.filter(isConfirmation).map(({ target }) => target));
+  return [...confirmed]
+    .filter((node) => fencing.some(({ target, status }) => target === node && status === 'pending'))
+    .map((node) => ({
+      evidence: `it starts when the current attempt to fence ${node} has ended, which takes a minute if its BMC is dead`,
+    }));
 }
 
 /** A node that cannot be fenced blocks the failover when it is lost. */

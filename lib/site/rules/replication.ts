@@ -117,7 +117,7 @@ function judgeCopy(cluster: Cluster, replication: Replication, node: string): Fi
 
 function suspendedFinding(resource: string, node: string, reason: string): Finding {
   const advice = reason.includes('fencing')
-    ? "DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages (journalctl -g crm-fence-peer) and stonith_admin --history '*'"
+    ? "DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages (journalctl -g crm-fence-peer) and stonith_admin --history '*' --verbose"
     : reason === 'user'
       ? `when the work is done, drbdadm resume-io ${resource}`
       : 'restore the connection to a node with current data';

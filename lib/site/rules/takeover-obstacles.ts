@@ -183,7 +183,7 @@ export function nodeFinding(name: string, node: NodeStatus | undefined): Finding
   }
   if (node?.unclean) {
     const confirm = node.online ? '' : `, or, if ${name} is certainly switched off, stonith_admin --confirm ${name}`;
-    const advice = `no takeover before fencing succeeds: check the fencing devices (stonith_admin --history '*')${confirm}`;
+    const advice = `no takeover before fencing succeeds: check the fencing devices (stonith_admin --history '*' --verbose)${confirm}`;
     return problem(`${name} has failed and is not yet fenced`, advice);
   }
   if (!node?.online) return warning(`${name} is not online`, 'bring it back; until then nothing can fail over to it');

@@ -71,6 +71,22 @@ test('status names a confirmation as such, and shows no date of 1970', async (t)
   t.match(text, /^fenced +time unknown: off of mn1: confirmed by an administrator$/m);
 });
 
+test('after a confirmation, status says that the start waits for the attempt that is under way', async (t) => {
+  const confirmed = '<fence_event target="mn2" status="success" action="off" delegate="a human"/>';
+  const attempt = (result: string) => `<fence_event target="mn2" status="${result}" action="off"/>`;
+  const stoppedWith = (...events: string[]) => {
+    const mon = (xml: string) =>
+      xml
+        .replace(/(<resource id="xcat-[^>]* role=)"Started"([^>]*)>.*?<\/resource>/gs, '$1"Stopped"$2/>')
+        .replace('</resources>', `$&<fence_history>${events.join('')}</fence_history>`);
+    return status({ mon });
+  };
+  const note = /^note +it starts when the current attempt to fence mn2 has ended/m;
+  t.match((await stoppedWith(attempt('pending'), confirmed)).text, note);
+  t.notMatch((await stoppedWith(attempt('failed'), confirmed)).text, note);
+  t.notMatch((await stoppedWith(attempt('pending'))).text, note, 'without a confirmation, its end may not be enough');
+});
+
 test('check notes the nodes that only a BMC fences, without a warning', async (t) => {
   const pdu = '<primitive id="pdu" class="stonith" type="fence_apc_snmp"/>';
   const second = '<fencing-level id="second" target="mn1" index="2" devices="pdu"/>';
