@@ -1,4 +1,5 @@
 import { Bmcs, bmcPassword, type Lab, type LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
 import { quickStart } from './guide';
 import { type } from './restore';
 
@@ -38,4 +39,11 @@ export async function setUpPair(lab: Lab): Promise<void> {
   const [onFirst, onSecond] = quickStart('Set up the pair');
   await follow(lab.node('mn1'), onFirst);
   await follow(lab.node('mn2'), onSecond);
+}
+
+/** With --ping, a move to a node that has just joined is refused until the CIB has that node's attribute. */
+export function waitForPing(node: LabNode): Promise<void> {
+  const query = ['crm_attribute', '--query', '--quiet', '--lifetime', 'reboot', '--name', 'xcat-ping'];
+  const reaches = async () => Number((await node.exec(query)).stdout) > 0;
+  return waitUntil(reaches, 120_000, `${node.name} reaches the network`);
 }

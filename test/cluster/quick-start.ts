@@ -4,6 +4,7 @@ import tap, { type Test, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { ComputeNodes } from '../compute-node';
 import { type LabNode, outsideNames, type ProfileName } from '../lab';
+import { ensurePrograms } from '../lab/prerequisites';
 import { waitFor } from '../lab/processes';
 import { makePackage } from '../packaging/made';
 import { isBackHome } from './drill';
@@ -11,7 +12,7 @@ import { pretendClockIsSynchronised } from './findings';
 import { quickStart } from './guide';
 import { addOwnResources, liveIn, machines } from './lived-in';
 import { Observer } from './observer';
-import { follow, prepareFencing } from './quick-start-steps';
+import { follow, prepareFencing, waitForPing } from './quick-start-steps';
 import { becomesReady } from './readiness';
 import { invocations } from './replacement';
 import { backups, freshSite, limit, type } from './restore';
@@ -70,6 +71,7 @@ export function quickStartTests(distribution: Distribution): void {
   }
 
   test('two hosts as their installer leaves them get the package and a cluster', async (t) => {
+    await ensurePrograms({ 'dpkg-deb': 'dpkg', rpmbuild: 'rpm' }, (line) => t.comment(line));
     const file = await makePackage(distribution.packageKind, 'bun');
     const choices = { profile, secondNetwork, fencedBy: 'setup', withoutXcatha: true, withoutCluster: true } as const;
     site = await freshSite(tap, `quick-start-${profile}`, choices);
@@ -148,6 +150,7 @@ export function quickStartTests(distribution: Distribution): void {
 
   test('a move keeps all services and data', async (t) => {
     await becomesReady(t, mn2, mn1);
+    await waitForPing(mn1);
     await mn1.run(['xcatha-failover', '--activate'], limit);
     await clusterServes(t, mn1);
   });

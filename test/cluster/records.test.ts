@@ -1,7 +1,7 @@
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { siteChoices } from '../campaign/campaign';
 import { network } from '../lab/network';
-import { waitUntil } from '../lab/processes';
+import { waitForPing } from './quick-start-steps';
 import { Site } from './site';
 
 // Cases in which Pacemaker's own records are wrong and stay wrong. They run on Pacemaker 3, which has all of them.
@@ -33,10 +33,7 @@ test('a passive node with a fail count but no recorded failure still takes over'
 test('a failover completes although the first result of a monitor is "degraded"', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
-  // The move is judged by the CIB, which gets the attribute later than attrd has it.
-  const query = ['crm_attribute', '--query', '--quiet', '--lifetime', 'reboot', '--name', 'xcat-ping'];
-  const reaches = async () => Number((await there.exec(query)).stdout) > 0;
-  await waitUntil(reaches, 60_000, `${there.name} reaches the network`);
+  await waitForPing(there);
   await there.writeFile('/etc/apache2/apache2.conf', 'mistyped\n');
   // A monitor that cannot publish its reason returns 190 at once, as those of earlier releases always do.
   const refusing = '#!/bin/sh\ncase "$*" in *xcatha-degraded-*) exit 1 ;; esac\nexec /usr/sbin/attrd_updater "$@"\n';

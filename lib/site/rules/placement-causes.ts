@@ -1,4 +1,4 @@
-import { cleanupOf, groupId, locationPrefix } from '../../cluster/configuration/model';
+import { cleanupOf, groupId, locationPrefix, pingId } from '../../cluster/configuration/model';
 import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
 import { drbdClones, promotionScore } from '../../cluster/state/drbd';
@@ -162,9 +162,19 @@ function locations(cib: Cib, node: string): Suspect[] {
       const evidence = locationText(cib, constraint, node);
       const finding = move
         ? { ...warning(evidence, { clear: move.resource }), id: 'group-constraints' }
-        : problem(evidence, locationAdvice(constraint, node));
+        : (missingPing(cib, constraint, node) ?? problem(evidence, locationAdvice(constraint, node)));
       return { elements: [constraint], finding };
     });
+}
+
+/** Pacemaker delays the attribute of --ping, so a node that has just joined does not have it. */
+function missingPing(cib: Cib, constraint: XmlElement, node: string): Finding | undefined {
+  const isSet = attributesOfNode(cib, node).some(({ attributes }) => attributes.name === pingId);
+  if (isSet || !testedAttributes(constraint).includes(pingId)) return undefined;
+  return problem(
+    `${node} has not yet reported which --ping addresses it reaches (node attribute ${pingId})`,
+    `wait until a minute after it has joined; if that does not help, check that ${pingId} runs there, and run attrd_updater --refresh`,
+  );
 }
 
 function locationText(cib: Cib, constraint: XmlElement, node: string): string {
