@@ -3,7 +3,7 @@ import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check, type Finding } from './findings';
-import { wholeSnapshot } from './picture';
+import { settledSnapshot, wholeSnapshot } from './picture';
 import { quietSeeds, repairedSeeds, runOnSeedNode, type Seed } from './seeds';
 import type { Scenarios, Site } from './site';
 
@@ -51,7 +51,7 @@ async function isGreen(t: Test, site: Site): Promise<void> {
       '/etc/cron.d/xcat-dump',
       '0 3 * * * root . /etc/profile.d/xcat.sh && dumpxCATdb -p /var/backups/xcat\n',
     );
-    const before = await wholeSnapshot(node);
+    const before = await settledSnapshot(node);
     const result = await node.exec(['xcatha-setup', 'check']);
     t.equal(result.code, 1, "check warns of the lab's limitations");
     t.same(named(await check(node)), [], node.name);

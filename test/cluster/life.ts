@@ -5,7 +5,7 @@ import { problemsOf } from './findings';
 import { addDynamicRange, learnLate } from './late';
 import { mainPid } from './main-pid';
 import { Observer } from './observer';
-import { wholeSnapshot } from './picture';
+import { settledSnapshot, wholeSnapshot } from './picture';
 import { testDegradation, testReload, testUpgrade } from './reload';
 import { addKeptName, Roles } from './roles';
 import { secretSightings } from './secrets';
@@ -61,7 +61,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
 
   optionalTest('set-up again', 'set-up run again changes nothing, on either node', async (t) => {
     for (const node of site.lab.nodes) {
-      const before = await wholeSnapshot(node);
+      const before = await settledSnapshot(node);
       const again = JSON.parse(await node.run([...site.setupCommand, '--json']));
       t.match(again, { node: node.name, changed: false, error: null, waitingFor: [] });
       t.equal(await wholeSnapshot(node), before, node.name);

@@ -1,4 +1,5 @@
 import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
 import { namesOf, serviceUnits } from './names';
 
 /** Local files that must be restored byte for byte when a node becomes passive. */
@@ -40,6 +41,16 @@ export async function wholeSnapshot(node: LabNode): Promise<string> {
   const outputs = await Promise.all(commands.map(async (command) => (await node.exec(command)).stdout));
   const state = (await node.exec(['find', '/var/lib/xcatha', '-printf', '%p %y %m %s\n'])).stdout;
   return [await treeSnapshot(node, ['/etc', '/install', '/root', '/tftpboot']), state, ...outputs].join('\n');
+}
+
+/**
+ * `wholeSnapshot` on a running pair. A set-up that ended before the group started leaves listings, and xcatha-compare.timer deletes them
+ * some time later. That must not happen between two snapshots.
+ */
+export async function settledSnapshot(node: LabNode): Promise<string> {
+  const isSettled = async () => (await node.exec(['test', '-e', '/var/lib/xcatha/listings'])).code !== 0;
+  await waitUntil(isSettled, 240_000, `${node.name} has deleted the listings of its set-up`);
+  return wholeSnapshot(node);
 }
 
 /**
