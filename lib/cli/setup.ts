@@ -33,7 +33,7 @@ Examples:
   Show the plan without changing anything:
     xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --dry-run
   If the cluster resource fs-shared mounts the shared directory:
-    xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --after fs-shared
+    xcatha-setup -p /shared -i eth0 -v 10.0.0.100 -n xcatmn --after fs-shared --serve-at-once
   Give the management node another address and name, on the active node:
     xcatha-setup --change-address -v 10.0.0.101 -n xcat
   Roll back an interrupted run:
@@ -61,7 +61,7 @@ export function runSetup(args: readonly string[]): Promise<number> {
 /** Defines the command line of xcatha-setup. The keys of the configuration file are derived from it. */
 export function setupCommand(): Command {
   const description =
-    'Sets up this node as one of a high-availability pair of xCAT management nodes, and registers the cluster resources. Options that the pair has already need not be given.';
+    'Sets up this node as one of a high-availability pair of xCAT management nodes, and registers the cluster resources. On an existing pair, give only the options that are new.';
   const program = newProgram('xcatha-setup', '[-p DIRECTORY -i NIC -v ADDRESS] [options]', description, examples);
   program.configureOutput({
     outputError: (text, write) => {
