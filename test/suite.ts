@@ -72,6 +72,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
   'cluster/upgrade/from-e528c78',
+  'cluster/upgrade/from-9aee62a7',
   'cluster/upgrade/between-hosts',
   'cluster/npm',
 ];
@@ -80,6 +81,7 @@ export const extended: readonly string[] = [
 const longestFirst: readonly string[] = [
   'conformance/services',
   'conformance/services-data',
+  'cluster/upgrade/from-776a1100',
   'cluster/upgrade/from-9aee62a7',
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
