@@ -146,7 +146,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
   if (directory === undefined) {
     const text = 'parameter directory is missing or invalid, and nothing was attached here';
-    throw new Failure('bad-parameter', text, ReturnCode.configured);
+    throw new Failure('bad-parameter', text);
   }
   if (known) await steps.importNewerContent(known, context);
   const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];

@@ -173,7 +173,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   const ip = state?.address.ip ?? (values.ip === undefined ? undefined : canonicalIp(values.ip));
   if (ip === undefined) {
     const text = 'parameter ip is missing or invalid, and nothing was started here';
-    throw new Failure('bad-parameter', text, ReturnCode.configured);
+    throw new Failure('bad-parameter', text);
   }
   const hostname =
     state?.hostname ?? (values.set_hostname ? (values.hostname ?? attempt(() => ownNameOf(ip))) : undefined);

@@ -92,5 +92,5 @@ async function storageOf(text: string): Promise<Storage> {
 }
 
 function badOption(text: string): Failure {
-  return new Failure('bad-option', text, ReturnCode.arguments);
+  return new Failure('bad-option', text);
 }

@@ -1,4 +1,5 @@
 import type { Deadline } from '../ocf/deadline';
+import type { ReasonId } from '../ocf/exit-reasons';
 import type { Log } from '../ocf/log';
 
 /** What an engine needs to know about the current action. */
@@ -17,7 +18,7 @@ export interface DatabaseContext {
 
 /** A problem that makes the resource degraded rather than failed. */
 export interface Degradation {
-  readonly id: string;
+  readonly id: ReasonId;
   readonly reason: string;
 }
 

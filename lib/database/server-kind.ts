@@ -1,7 +1,6 @@
 import { type CommandResult, failureCause } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { ReturnCode } from '../ocf/return-codes';
 import type { DatabaseConnection } from '../xcat/cfgloc';
 import type { ServerEngine } from '../xcat/database-servers';
 import type { PackageNames } from '../xcat/distribution';
@@ -97,7 +96,7 @@ export async function querySiteTable(
   const result = await kind.query(question, connection, context);
   if (result.missing) {
     const [program] = kind.client.names;
-    throw new Failure('missing-program', `${program} is not installed on this node`, ReturnCode.installed);
+    throw new Failure('missing-program', `${program} is not installed on this node`);
   }
   if (result.code === 0 && result.stdout.trim() === '1') return { ok: true };
   if (result.code === 0) return { ok: false, id: 'db-tables', text: `table site of database ${database} is empty` };

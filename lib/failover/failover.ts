@@ -10,7 +10,6 @@ import { takeLock } from '../host/lock';
 import { prefixLength } from '../host/network/ip-address';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { ReturnCode } from '../ocf/return-codes';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { Direction, FailoverOptions, FailoverPlan } from './plan';
 import { planWithPacemaker } from './with-pacemaker';
@@ -36,7 +35,7 @@ export async function planFailover(direction: Direction, options: FailoverOption
 /** Runs `work` while holding this node's failover lock. @throws Failure `locked`, `not-root` (4). */
 export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
   if (process.getuid?.() !== 0) {
-    throw new Failure('not-root', 'this command moves the management node: run it as root', ReturnCode.permission);
+    throw new Failure('not-root', 'this command moves the management node: run it as root');
   }
   const release = takeLock(lockFile);
   try {

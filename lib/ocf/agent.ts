@@ -1,4 +1,5 @@
 import type { Deadline } from './deadline';
+import type { ReasonId } from './exit-reasons';
 import type { Log } from './log';
 import type { KnownValues, ParameterTable, ParameterValues } from './parameters';
 import type { ReturnCode } from './return-codes';
@@ -26,7 +27,7 @@ export interface AgentDefinition<T extends ParameterTable = ParameterTable> {
 /** The result of an action. `id` and `reason` are set if there is a problem to report. */
 export interface Outcome {
   readonly code: ReturnCode;
-  readonly id?: string;
+  readonly id?: ReasonId;
   readonly reason?: string;
   /** An earlier run of this monitor has logged the same reason. */
   readonly isLogged?: boolean;

@@ -1,5 +1,6 @@
 import type { ActionContext, AdvertisedAction, Agent, Outcome } from './agent';
 import { Deadline, raceTimeout } from './deadline';
+import { exitReasons, type ReasonId } from './exit-reasons';
 import { Failure, messageOf } from './failure';
 import { type Log, openLog } from './log';
 import {
@@ -90,7 +91,7 @@ async function runClusterAction<T extends ParameterTable>(
   const finish = (outcome: Outcome) =>
     report(withIgnored(outcome, problems, action, log), environment.exitReasonPrefix, log, around);
   try {
-    if (around.uid !== 0) throw new Failure('not-root', `${action} needs root`, ReturnCode.permission);
+    if (around.uid !== 0) throw new Failure('not-root', `${action} needs root`);
     const outcome = await raceTimeout(
       perform(agent, action, context, usable, around),
       context.deadline.remaining(),
@@ -121,7 +122,7 @@ async function perform<T extends ParameterTable>(
   }
   const values = parseParameters(table, texts);
   const across = agent.actions.validate?.(values);
-  if (across) throw new Failure('bad-parameter', across, ReturnCode.configured);
+  if (across) throw new Failure('bad-parameter', across);
   if (action === 'monitor') return agent.actions.monitor(values, context);
   await awaitStart(agent.actions.start(values, context));
   return { code: ReturnCode.success };
@@ -156,7 +157,8 @@ async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: Actio
 
 function outcomeOf(error: unknown, action: string): Outcome {
   if (error instanceof Failure) {
-    return { code: action === 'monitor' ? error.monitorCode : error.code, id: error.id, reason: error.message };
+    const isDegraded = action === 'monitor' && exitReasons[error.id].onlyDegrades;
+    return { code: isDegraded ? ReturnCode.degraded : error.code, id: error.id, reason: error.message };
   }
   return { code: ReturnCode.generic, id: 'unexpected', reason: messageOf(error) };
 }
@@ -173,7 +175,7 @@ function report({ code, id, reason, isLogged }: Outcome, prefix: string, log: Lo
 }
 
 /** The id comes first: Pacemaker keeps 128 characters of an exit reason; the log has all of it. */
-function reasonLine(id: string | undefined, reason: string): string {
+function reasonLine(id: ReasonId | undefined, reason: string): string {
   return `${id ? `[${id}] ` : ''}${reason}`.replace(/[\r\n]+/g, ' | ');
 }
 

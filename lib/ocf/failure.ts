@@ -1,16 +1,15 @@
-import { ReturnCode } from './return-codes';
+import { exitReasons, type ReasonId } from './exit-reasons';
+import type { ReturnCode } from './return-codes';
 
 /**
- * A failed action: the OCF return code, a stable id for documentation and tests, and a one-sentence message (what failed, where, actual and
- * expected values, what to do). It may be thrown anywhere; the dispatcher reports it once.
+ * A failed action: the id of its exit reason, and a one-sentence message (what failed, where, actual and expected values, what to do). It
+ * may be thrown anywhere; the dispatcher reports it once.
  */
 export class Failure extends Error {
   constructor(
-    readonly id: string,
+    readonly id: ReasonId,
     message: string,
-    readonly code: ReturnCode = ReturnCode.generic,
-    /** The return code if the action is a monitor. */
-    readonly monitorCode: ReturnCode = code,
+    readonly code: ReturnCode = exitReasons[id].code,
   ) {
     super(message);
     this.name = 'Failure';

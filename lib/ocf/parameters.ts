@@ -1,6 +1,5 @@
 import { durationMs } from './duration';
 import { Failure } from './failure';
-import { ReturnCode } from './return-codes';
 
 /**
  * A `duration` (`30s`, `200ms`, `2m`; a bare number is seconds) is parsed to milliseconds, and a `list` (separated by commas or spaces) to
@@ -73,7 +72,7 @@ export function parameterProblems(table: ParameterTable, texts: ParameterTexts):
 /** Typed values of all parameters, defaults filled in. @throws Failure `bad-parameter` (6) naming the first bad one. */
 export function parseParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): ParameterValues<T> {
   const problem = parameterProblems(table, texts)[0];
-  if (problem) throw new Failure('bad-parameter', problem, ReturnCode.configured);
+  if (problem) throw new Failure('bad-parameter', problem);
   return valuesOf(table, texts) as ParameterValues<T>;
 }
 

@@ -2,7 +2,6 @@ import { readLocalFile } from '../host/files/local-file';
 import { type CommandResult, failureText, type RunOptions, run } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { ReturnCode } from '../ocf/return-codes';
 import { type Cib, parseCib } from './cib';
 
 /** How to run Pacemaker's tools: on the live cluster, or on a file (CIB_file). */
@@ -104,7 +103,7 @@ export async function savedCib(): Promise<Cib | undefined> {
 }
 
 function missingTool(program: string): Failure {
-  return new Failure('missing-program', `${program} is not installed on this node`, ReturnCode.installed);
+  return new Failure('missing-program', `${program} is not installed on this node`);
 }
 
 /** Removes the colour codes that crm prints even without a terminal. */

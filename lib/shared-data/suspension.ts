@@ -1,6 +1,7 @@
 import { type DrbdState, drbdStates } from '../host/storage/drbd';
 import type { ActionContext, Outcome } from '../ocf/agent';
 import { type Deadline, raceTimeout } from '../ocf/deadline';
+import { exitReasons } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
 
@@ -23,7 +24,7 @@ export async function unlessSuspended(
 ): Promise<Outcome> {
   const isWell = monitor.then(
     () => true,
-    (error: unknown) => error instanceof Failure && error.monitorCode !== ReturnCode.generic,
+    (error: unknown) => error instanceof Failure && exitReasons[error.id].onlyDegrades,
   );
   if (await raceTimeout(isWell, deadline.reserving(watchMs).remaining(), false)) return monitor;
   const reason = await whyWritesWait(deadline, states).catch(() => undefined);

@@ -4,6 +4,7 @@ import { isInPlace, missingSettingText } from '../host/names/name-service';
 import { heldAddresses, isHeldAndUp, placesText } from '../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
 import type { ActionContext, Outcome } from '../ocf/agent';
+import type { ReasonId } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
 import { hostnamesOf, nameSettingsOf, type VipState, vipState } from './state';
@@ -36,7 +37,7 @@ export async function addressProblem(
   if (isHeldAndUp(ip, nic, prefix)) return undefined;
   const places = (await heldAddresses(deadline)).filter((address) => address.ip === ip);
   const [held] = places;
-  const notRunning = (id: string, reason: string): Outcome =>
+  const notRunning = (id: ReasonId, reason: string): Outcome =>
     isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason };
   if (!held) {
     if (nic !== undefined && linkState(nic) === 'absent') {

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { isTransient, permanentFailures } from '../../lib/daemons/retry';
+import { isTransient } from '../../lib/daemons/retry';
+import { exitReasons } from '../../lib/ocf/exit-reasons';
 import { sourceTree } from './support';
 
 function textOf(file: string): string {
@@ -16,59 +17,40 @@ function sources(): string[] {
   return ['xcatha.ts', ...below('agents'), ...below('lib')];
 }
 
-/** The ids in the shipped code: those of Failures, and those that an outcome carries beside its reason. */
-function idsInCode(): Map<string, string> {
-  const ids = new Map<string, string>();
-  for (const file of sources()) {
-    const text = textOf(file);
-    for (const [whole, id = ''] of text.matchAll(/\bnew Failure\(\s*([^,]+),/g)) {
-      const literals = [...id.matchAll(/'([^']+)'/g)].map((match) => match[1] ?? '');
-      if (literals.length === 0) throw new Error(`${file}: no id can be read in ${whole}`);
-      for (const literal of literals) ids.set(literal, file);
-    }
-    for (const [, id = ''] of text.matchAll(/\bid: '([^']+)',\s*reason/g)) ids.set(id, file);
-    for (const [, id = ''] of text.matchAll(/\bnotRunning\('([^']+)',/g)) ids.set(id, file);
-  }
-  return ids;
-}
+const rows = textOf('docs/exit-reasons.md')
+  .split('\n')
+  .filter((line) => line.startsWith('| `'))
+  .map((line) => line.split(/\s*\|\s*/).slice(1, -1))
+  .map(([id, codes, meaning, advice, again]) => ({ id: id.replaceAll('`', ''), codes, meaning, advice, again }));
 
-test('docs/exit-reasons.md lists exactly the exit reasons in the code, each once', async (t) => {
-  const rows = textOf('docs/exit-reasons.md')
-    .split('\n')
-    .filter((line) => line.startsWith('| `'))
-    .map((line) => line.split('|').map((cell) => cell.trim()));
-  const explained = rows.map(([, id = '']) => id.replaceAll('`', ''));
-  t.strictSame(
-    explained.filter((id, at) => explained.indexOf(id) !== at),
-    [],
-    'explained twice',
-  );
-  const ids = idsInCode();
-  for (const [id, file] of ids) t.ok(explained.includes(id), `${id} of ${file}`);
-  for (const id of explained) t.ok(ids.has(id), `${id} is in the code`);
-  for (const [, id, codes, meaning, advice] of rows) {
-    t.match(codes, /^\d+(, \d+)*$/, `${id}: return codes`);
+test('docs/exit-reasons.md explains exactly the exit reasons of the table, each once', async (t) => {
+  t.strictSame(rows.map(({ id }) => id).sort(), Object.keys(exitReasons).sort());
+  for (const { id, meaning, advice } of rows) {
     t.match(meaning, /\.$/, `${id}: meaning`);
     t.match(advice, /\.$/, `${id}: what to do`);
   }
 });
 
-test('docs/exit-reasons.md and the code agree on which failures are retried', async (t) => {
-  const agents = textOf('docs/exit-reasons.md').split(/^## /m).slice(1, 6);
-  const rows = agents.flatMap((section) => section.split('\n').filter((line) => line.startsWith('| `')));
-  const marked = new Set<string>();
-  for (const row of rows) {
-    const [, id = '', codes, , , again] = row.split('|').map((cell) => cell.trim().replaceAll('`', ''));
-    marked.add(id);
-    t.equal(again, codes === '190' ? '–' : isTransient(`[${id}] and more`) ? 'yes' : 'no', id);
+test('docs/exit-reasons.md and the table agree on return codes, and on which failures are retried', async (t) => {
+  for (const { id, codes, again } of rows) {
+    const { code, onlyDegrades } = exitReasons[id];
+    t.match(codes, /^\d+(, \d+)*$/, `${id}: return codes`);
+    t.ok(codes.split(', ').includes(String(onlyDegrades ? 190 : code)), `${id}: its code`);
+    if (again) t.equal(again, codes === '190' ? '–' : isTransient(`[${id}] and more`) ? 'yes' : 'no', id);
   }
-  t.same(
-    permanentFailures.filter((id) => !marked.has(id)),
+});
+
+test('the code uses every exit reason of the table', async (t) => {
+  const code = sources()
+    .filter((file) => file !== 'lib/ocf/exit-reasons.ts')
+    .map(textOf)
+    .join();
+  t.strictSame(
+    Object.keys(exitReasons).filter((id) => !code.includes(`'${id}'`)),
     [],
-    'ids that no agent has',
   );
 });
 
 test('exit reason ids are lower-case and hyphenated', async (t) => {
-  for (const id of idsInCode().keys()) t.match(id, /^[a-z]+(-[a-z]+)*$/);
+  for (const id of Object.keys(exitReasons)) t.match(id, /^[a-z]+(-[a-z]+)*$/);
 });

@@ -159,7 +159,7 @@ const monitors = {
   'xcat-vip': { folders: ['lib/vip'], files: 40 },
   'xcat-shareddata': { folders: ['lib/shared-data', 'lib/xcat'], files: 46 },
   'xcat-db': { folders: ['lib/xcat'], files: 44 },
-  'xcat-services': { folders: ['lib/services', 'lib/role-state', 'lib/xcat'], files: 66 },
+  'xcat-services': { folders: ['lib/services', 'lib/role-state', 'lib/xcat'], files: 67 },
 };
 
 test('a monitor does not load what only a start, a stop or depth 10 needs', async (t) => {

@@ -1,6 +1,5 @@
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemaker/access';
 import { allNodes, type Cib, findResource, parseCib } from '../../pacemaker/cib';
 import { corosyncConf, requireNodeNames } from '../../pacemaker/corosync';
@@ -75,7 +74,7 @@ export async function planRegistration(
   access: ClusterAccess = {},
 ): Promise<RegistrationPlan> {
   const problem = optionProblems(request.options)[0];
-  if (problem) throw new Failure('bad-option', `${problem.option}: ${problem.problem}`, ReturnCode.arguments);
+  if (problem) throw new Failure('bad-option', `${problem.option}: ${problem.problem}`);
   const cib = await queryCib(access);
   if (access.cibFile === undefined) requireNodeNames(readLocalFile(corosyncConf) ?? '');
   requireSymmetry(cib);

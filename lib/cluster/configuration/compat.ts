@@ -1,5 +1,4 @@
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 
 // A site's copy of the templates may be older than parts of the configuration. Without those parts nothing would run DNS or DHCP, so they
 // are taken from xcatha's own template.
@@ -60,8 +59,7 @@ export function upgradeTemplate(
       const at = lines.findIndex((line) => line.trim() === places[nth]);
       const advice = 'copy it from the template shipped with xcatha';
       // The order of statements matters to pcs and in XML, but not to crm.
-      if (at < 0 && format !== 'crm')
-        throw new Failure('bad-template', `${file} lacks ${tag}: ${advice}`, ReturnCode.arguments);
+      if (at < 0 && format !== 'crm') throw new Failure('bad-template', `${file} lacks ${tag}: ${advice}`);
       lines.splice(at < 0 ? lines.length : at, 0, ...block);
     });
   }

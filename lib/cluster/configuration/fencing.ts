@@ -1,7 +1,6 @@
 import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { everyNode, type Traits } from '../../pacemaker/fencing/devices';
 import { sbdDisks, sbdFiles } from '../fencing/traits';
 import { remedyText } from '../remedy';
@@ -125,7 +124,7 @@ function secretFrom(file: string): string {
 }
 
 function badFence(text: string): Failure {
-  return new Failure('bad-option', text, ReturnCode.arguments);
+  return new Failure('bad-option', text);
 }
 
 /**

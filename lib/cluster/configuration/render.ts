@@ -3,7 +3,6 @@ import { dirname, join } from 'node:path';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
 import { programFile } from '../../host/programs/self';
 import { Failure, messageOf } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { xmlAttribute } from '../../ocf/xml';
 import { upgradeTemplate } from './compat';
 import {
@@ -38,7 +37,7 @@ export const formats = Object.keys(templateFiles) as readonly Format[];
  */
 export function render(model: ClusterModel, format: Format, templates?: string): string {
   const problem = valueProblem(model, format);
-  if (problem) throw new Failure('bad-option', problem, ReturnCode.arguments);
+  if (problem) throw new Failure('bad-option', problem);
   const file = join(templates || templateDirectory(), templateFiles[format]);
   const current = (): string => readTemplate(join(templateDirectory(), templateFiles[format]));
   const fill = (text: string): string => fillTemplate(text, scopeOf(model, format), quoting[format], file);
@@ -52,11 +51,7 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const unfences = model.fences.some(({ meta }) => meta.settings.some(({ name }) => name === 'provides'));
   if (format !== 'pcs' && unfences && !filled.includes('provides')) {
     const advice = 'copy the fences block from the template shipped with xcatha';
-    throw new Failure(
-      'bad-template',
-      `${file} does not write meta provides=unfencing: ${advice}`,
-      ReturnCode.arguments,
-    );
+    throw new Failure('bad-template', `${file} does not write meta provides=unfencing: ${advice}`);
   }
   return format === 'crm' ? endContinuations(filled) : filled;
 }
@@ -115,7 +110,6 @@ export function templateDirectory(): string {
   throw new Failure(
     'no-templates',
     `no templates in ${places[0]}: reinstall xcatha, or give their directory with --templates`,
-    ReturnCode.installed,
   );
 }
 
@@ -124,7 +118,7 @@ function readTemplate(file: string): string {
     if (!existsSync(file)) throw new Error('there is no such file');
     return textLines(decodeText(readSmallFile(file).bytes)).join('\n');
   } catch (error) {
-    throw new Failure('bad-template', `cannot read the template ${file}: ${messageOf(error)}`, ReturnCode.arguments);
+    throw new Failure('bad-template', `cannot read the template ${file}: ${messageOf(error)}`);
   }
 }
 
@@ -245,8 +239,7 @@ function resourceScope({ id, type, params, operations }: Resource, format?: Form
  * @throws Failure `bad-template` (2) naming file and line.
  */
 export function fillTemplate(text: string, scope: Scope, quote: (value: string) => string, file: string): string {
-  const mistake = (line: number, problem: string) =>
-    new Failure('bad-template', `${file} line ${line}: ${problem}`, ReturnCode.arguments);
+  const mistake = (line: number, problem: string) => new Failure('bad-template', `${file} line ${line}: ${problem}`);
   const fill = (nodes: readonly Node[], known: Scope): string =>
     nodes.map((node) => (typeof node === 'string' ? node : fillTag(node, known))).join('');
   const fillTag = ({ kind, name, line, body }: Tag, known: Scope): string => {

@@ -1,7 +1,6 @@
 import { shellWord } from '../../host/programs/shell-word';
 import { isClusterFileSystem } from '../../host/storage/mounts';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { isDeviceTag, linkOfTag } from './device-tag';
 import { resourceDefinitions } from './resources';
 
@@ -16,7 +15,7 @@ export interface Storage {
 
 /** Parses `--after`, RESOURCE or RESOURCE:promoted, without consulting the cluster. @throws Failure `bad-option` (2). */
 export function readStorage(text: string): Storage {
-  const refuse = (problem: string) => new Failure('bad-option', `--after ${text}: ${problem}`, ReturnCode.arguments);
+  const refuse = (problem: string) => new Failure('bad-option', `--after ${text}: ${problem}`);
   const [, id, role] = /^([A-Za-z_][\w.-]*)(:promoted)?$/.exec(text) ?? [];
   if (id === undefined) throw refuse('must be the id of a resource, or id:promoted for a promotable clone');
   const isOurs = id === 'g-xcat' || resourceDefinitions.some(({ name }) => name === id);

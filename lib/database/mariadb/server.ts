@@ -78,7 +78,7 @@ async function requireFittingVersion({ data }: Server, context: DatabaseContext)
   const installed = await installedVersion(context);
   if (!ofData || !installed || compare(installed, ofData) >= 0) return;
   const text = `${data} is of MariaDB ${ofData.join('.')}, this node has ${installed.join('.')}`;
-  throw new Failure('db-version', `${text}; install the same version on both nodes`, ReturnCode.installed);
+  throw new Failure('db-version', `${text}; install the same version on both nodes`);
 }
 
 /** The upgrade of the system tables that is due because the installed server is of a newer series than the data. @throws Failure `storage-*`. */

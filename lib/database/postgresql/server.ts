@@ -140,7 +140,6 @@ async function requireFittingVersion({ unit, data }: Server, context: DatabaseCo
   throw new Failure(
     'db-version',
     `${data} is of PostgreSQL ${ofData}, this node has ${installed}; install the same version on both nodes`,
-    ReturnCode.installed,
   );
 }
 

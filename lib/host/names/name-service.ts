@@ -1,5 +1,4 @@
 import { attempt, Failure, messageOf } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { encodingProblem, lineWords, textLines } from '../files/text-file';
 import { familyOf, sameIp } from '../network/ip-address';
 import { type HostsLine, hostsFile, namesInLine, parseHostsLine, readHosts } from './hosts-file';
@@ -165,7 +164,7 @@ export function hostnameOf(ip: string, given: string | undefined): string {
   const name = given ?? ownNameOf(ip);
   if (name) return name;
   const advice = 'add it there, set the parameter hostname, or set set_hostname=false';
-  throw new Failure('no-hostname', `/etc/hosts has no name for ${ip}; ${advice}`, ReturnCode.arguments);
+  throw new Failure('no-hostname', `/etc/hosts has no name for ${ip}; ${advice}`);
 }
 
 /** The first name that /etc/hosts gives an address, in its short form. */

@@ -1,6 +1,5 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { addAddress, type HeldAddress, heldIpv6, placesText, removeAddress } from './addresses';
 import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
 import { familyOf, hostPartProblem, prefixLength, sameNetwork } from './ip-address';
@@ -19,7 +18,7 @@ export function addressPlacement(
 ): HeldAddress {
   const asked = nicText === undefined ? undefined : splitAlias(nicText);
   if (asked && linkState(asked.nic) === 'absent') {
-    throw new Failure('nic-absent', `there is no interface ${asked.nic} on this node`, ReturnCode.installed);
+    throw new Failure('nic-absent', `there is no interface ${asked.nic} on this node`);
   }
   const network = held.find(
     (address) =>
@@ -32,14 +31,10 @@ export function addressPlacement(
   if (nic === undefined || prefix === undefined) {
     const where = asked ? `of ${asked.nic}` : 'on this node';
     const advice = asked ? 'set the netmask' : 'set the interface and the netmask';
-    throw new Failure(
-      'no-network',
-      `no network ${where} holds ${ip}; ${advice}, or check the address`,
-      ReturnCode.arguments,
-    );
+    throw new Failure('no-network', `no network ${where} holds ${ip}; ${advice}, or check the address`);
   }
   const problem = hostPartProblem(ip, prefix);
-  if (problem) throw new Failure('no-host-address', `${problem}; choose another address`, ReturnCode.arguments);
+  if (problem) throw new Failure('no-host-address', `${problem}; choose another address`);
   // Old tools need a label to see the address (xCAT's HA documentation uses eth0:0). The kernel limits labels to 15 characters.
   const label = `${nic}:${asked?.label ?? '0'}`;
   return { nic, ip, prefix, label: familyOf(ip) === 6 || label.length > 15 ? undefined : label };

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { errorLine } from './error-line';
 import { identify, killProcess } from './processes';
 import { redact } from './redact';
@@ -155,7 +154,7 @@ export async function runOk(
   const result = await run(program, args, options);
   if (result.code === 0) return result;
   if (result.missing) {
-    throw new Failure('missing-program', `${program} is not installed on this node`, ReturnCode.installed);
+    throw new Failure('missing-program', `${program} is not installed on this node`);
   }
   throw new Failure(result.timedOut ? 'command-timeout' : 'command-failed', failureText(result));
 }

@@ -1,7 +1,6 @@
 import { dirname, join, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { ReturnCode } from '../../ocf/return-codes';
 import { uptimeSeconds } from '../clock';
 import { jsonValue, withFields } from '../files/json';
 import { linkTarget } from '../files/paths';
@@ -156,7 +155,7 @@ async function boundedChild(
 /** This failure only degrades a monitor, because a restart would wait for the same file. */
 function delayed(subject: string): Failure {
   const text = `the NFS server delays access to ${subject}; a failed client may hold a delegation until its lease expires`;
-  return new Failure('storage-delayed', text, ReturnCode.generic, ReturnCode.degraded);
+  return new Failure('storage-delayed', text);
 }
 
 function hung(directory: string, detail: string): Failure {

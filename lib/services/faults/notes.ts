@@ -1,4 +1,5 @@
 import { ResourceMemory } from '../../host/run-state';
+import { exitReasons } from '../../ocf/exit-reasons';
 import { attempt, type Failure } from '../../ocf/failure';
 import type { ServiceName } from '../catalogue';
 
@@ -54,12 +55,10 @@ export function forgetNotes(resource: string): void {
 
 /** Whether a problem is one of those that shared-fault.ts finds. */
 export function isSharedFault({ id }: Problem): boolean {
-  return ['config-rejected', 'zone-rejected', 'policy-denies', 'certificate-missing', 'fails-everywhere'].includes(id);
+  return exitReasons[id].cause === 'shared data';
 }
 
 /** Whether neither a restart nor a failover would solve a problem, so that it only makes the resource degraded. */
-export function isTolerable(problem: Problem): boolean {
-  const changes = ['config-invalid', 'site-changed', 'master-changed'];
-  const delays = ['service-restarting', 'service-stopped', 'xcatd-busy', 'xcatd-waits', 'storage-delayed'];
-  return isSharedFault(problem) || [...changes, ...delays].includes(problem.id);
+export function isTolerable({ id }: Problem): boolean {
+  return exitReasons[id].onlyDegrades;
 }

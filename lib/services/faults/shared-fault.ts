@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { lastRunText } from '../../host/programs/unit-log';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
+import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure } from '../../ocf/failure';
 import type { RoleState } from '../../role-state/role-state';
 import { readTableFile, type SiteTable } from '../../xcat/client';
@@ -15,9 +16,6 @@ import { failedNodes } from './failed-starts';
 
 // Tells a fault of the shared data, which no restart or failover can cure, from a fault of this host. Starts and monitors both ask here.
 // The shared data is blamed only on evidence. Everything else fails over, until a second node has failed too.
-
-/** The ids of the problems that a configuration can cause. A hang or a port in use is the host's, whatever the files say. */
-const symptoms = ['service-down', 'unit-start', 'not-visible', 'dns-silent'];
 
 /** How a bad zone shows: in named's answer, or in the check with which Red Hat's unit refuses to start. */
 const badZone = /SERVFAIL|^\S+\/\S+\/IN: /m;
@@ -50,7 +48,10 @@ async function configurationFault(
   roleState: RoleState,
 ): Promise<Failure | undefined> {
   const { deadline } = roleState;
-  const current = symptoms.includes(problem.id) ? await readConfiguration(service, site, deadline) : undefined;
+  const current =
+    exitReasons[problem.id].cause === 'host or configuration'
+      ? await readConfiguration(service, site, deadline)
+      : undefined;
   if (!current) return undefined;
   const accepted = await readAccepted(service, roleState);
   // With nothing to lose, a restart has xCAT generate the configuration.

@@ -63,28 +63,28 @@ test('a successful start, stop or monitor prints nothing and returns 0', async (
 });
 
 test('the same Failure can degrade a monitor but fail a start or a stop', async (t) => {
-  const fail = () => Promise.reject(new Failure('some-id', 'what', ReturnCode.generic, ReturnCode.degraded));
+  const fail = () => Promise.reject(new Failure('storage-delayed', 'what'));
   const agent = fake({ start: fail, stop: fail, monitor: fail });
   for (const [action, code] of Object.entries({ start: 1, stop: 1, monitor: 190 })) {
-    t.match(await act(agent, action), { code, stderr: '[some-id] what' }, action);
+    t.match(await act(agent, action), { code, stderr: '[storage-delayed] what' }, action);
   }
 });
 
 test("a Failure's code is returned, with one exit reason that begins with its id", async (t) => {
   for (const code of Object.values(ReturnCode).filter((value) => value !== 0)) {
-    const agent = fake({ start: () => Promise.reject(new Failure('some-id', 'what, where', code)) });
+    const agent = fake({ start: () => Promise.reject(new Failure('bind', 'what, where', code)) });
     t.strictSame(await act(agent, 'start'), {
       code,
       stdout: '',
-      stderr: 'ocf-exit-reason:[some-id] what, where\n',
+      stderr: 'ocf-exit-reason:[bind] what, where\n',
     });
   }
 });
 
 test('the exit reason is one line, prefixed with OCF_EXIT_REASON_PREFIX', async (t) => {
-  const agent = fake({ stop: () => Promise.reject(new Failure('some-id', 'one\r\ntwo\n\nthree')) });
+  const agent = fake({ stop: () => Promise.reject(new Failure('bind', 'one\r\ntwo\n\nthree')) });
   const { stderr } = await act(agent, 'stop', { OCF_EXIT_REASON_PREFIX: 'why=' });
-  t.equal(stderr, 'why=[some-id] one | two | three\n');
+  t.equal(stderr, 'why=[bind] one | two | three\n');
 });
 
 test('a degraded result prints its exit reason, and a result without a reason prints nothing', async (t) => {
@@ -136,11 +136,11 @@ test('a stop that fails is tried once more, a start is not', async (t) => {
   fakeClock(t);
   let calls = 0;
   const failing = (times: number) => async () => {
-    if (++calls <= times) throw new Failure('some-id', `failure ${calls}`);
+    if (++calls <= times) throw new Failure('bind', `failure ${calls}`);
   };
   t.strictSame(await act(fake({ stop: failing(1) }), 'stop'), { code: 0, ...silent });
   calls = 0;
-  t.match(await act(fake({ stop: failing(9) }), 'stop'), { code: 1, stderr: /\[some-id\] failure 2\n$/ });
+  t.match(await act(fake({ stop: failing(9) }), 'stop'), { code: 1, stderr: /\[bind\] failure 2\n$/ });
   t.equal(calls, 2);
   calls = 0;
   t.match(await act(fake({ start: failing(9) }), 'start'), { code: 1, stderr: /failure 1\n$/ });
@@ -253,8 +253,8 @@ test('start, monitor and probe use the default of an invalid reloadable paramete
 });
 
 test('an invalid reloadable parameter hides no other result', async (t) => {
-  const fail = () => Promise.reject(new Failure('died', 'it died'));
-  const stderr = /^ocf-exit-reason:\[died\] it died; parameter weight="x"/;
+  const fail = () => Promise.reject(new Failure('bind', 'it died'));
+  const stderr = /^ocf-exit-reason:\[bind\] it died; parameter weight="x"/;
   t.match(await act(tolerant({ monitor: fail }), 'monitor', recurring), { code: 1, stderr });
   t.match(await act(tolerant({ start: fail }), 'start', typo), { code: 1, stderr });
   const stopped = tolerant({ monitor: async () => ({ code: ReturnCode.notRunning }) });

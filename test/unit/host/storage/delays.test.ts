@@ -89,7 +89,7 @@ test('outside a start, a delayed write is given up: it degrades a monitor, and b
   const path = join(shared, 'file');
   await hold(t, path, 'lease');
   const failure = await failureFrom(() => sharedStorage(shared, long(), limitMs).write(path, 'new'));
-  t.match(failure, { id: 'storage-delayed', code: 1, monitorCode: 190, message: path });
+  t.match(failure, { id: 'storage-delayed', code: 1, message: path });
   t.equal(stuckChild(shared), undefined);
   t.equal(fs.readFileSync(path, 'utf8'), 'old');
 });
@@ -116,7 +116,7 @@ test('a start whose timeout is shorter than the lease fails with that reason', a
 test('a server that accepts no write is reported as hung, even during a start', async (t) => {
   const { blocked, breakServer, inStart, lines } = fixture(t);
   breakServer();
-  t.match(await failureFrom(() => inStart(blocked)), { id: 'storage-hung', monitorCode: 1 });
+  t.match(await failureFrom(() => inStart(blocked)), { id: 'storage-hung' });
   t.strictSame(lines, [], 'it was not waited for');
 });
 
