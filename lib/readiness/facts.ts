@@ -12,7 +12,7 @@ import { localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
 import { programName } from '../host/programs/processes';
 import { failureCause, isInstalled, run } from '../host/programs/run';
-import { startCommands } from '../host/programs/unit-files';
+import { unitDefinition } from '../host/programs/unit-definition';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { valuesOf } from '../pacemaker/cib';
@@ -103,7 +103,8 @@ function needsOrSkip({ activeNode, needs }: ExchangeResult): Needs {
 /** The daemons and start commands that cannot run here, by service. */
 async function programFaults({ services }: Needs, deadline: Deadline) {
   const wanted = services.flatMap(({ name, units, programs }) => {
-    const starters = units.flatMap(startCommands).flatMap((command) => /^[@+!:]*(\/\S+)/.exec(command)?.[1] ?? []);
+    const commands = units.flatMap((unit) => unitDefinition(unit).startCommands);
+    const starters = commands.flatMap((command) => /^[@+!:]*(\/\S+)/.exec(command)?.[1] ?? []);
     return [...new Set([...programs, ...starters])].map((program) => ({ service: name, program }));
   });
   const daemons = [...new Set(services.flatMap(({ programs }) => programs))]

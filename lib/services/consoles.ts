@@ -4,6 +4,7 @@ import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import { killProcess, parentOf, processStartTime } from '../host/programs/processes';
+import type { UnitDefinition } from '../host/programs/unit-definition';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
@@ -28,10 +29,7 @@ export const conserver: Service = {
   }),
   ...common,
   tcp: [782],
-  // Debian's package does not read the file that makeconservercf writes, and runs as a user who cannot read xCAT's key.
-  settings: {
-    'conserver-server': ['User=root', 'ExecStart=', `ExecStart=/usr/sbin/conserver -d -C ${conserverFile} -p 782`],
-  },
+  settings: debianSettings,
   data: { directories: [], files: [conserverFile], accounts: [] },
   generator: { writes: [conserverFile], before: [['makeconservercf']] },
   // conserver exits at once if its configuration defines no console. An included file may define them.
@@ -39,6 +37,15 @@ export const conserver: Service = {
     /^\s*(console|#include)\s/im.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console',
   prepare: trustThisNode,
 };
+
+/** Debian's package does not read the file that makeconservercf writes, and runs as a user who cannot read xCAT's key. */
+function debianSettings({ name, type, startCommands }: UnitDefinition): string[] {
+  if (name !== 'conserver-server') return [];
+  // The site has seen to the file, and may have options of its own.
+  if (startCommands.some((command) => command.includes(conserverFile))) return ['User=root'];
+  const background = type === 'forking' ? ' -d' : '';
+  return ['User=root', 'ExecStart=', `ExecStart=/usr/sbin/conserver${background} -C ${conserverFile} -p 782`];
+}
 
 /** rcons connects from the node's own address, and makeconservercf trusts only the addresses of the node on which it ran. */
 async function trustThisNode(): Promise<undefined> {

@@ -1,4 +1,3 @@
-import type { OwnedUnit } from '../host/programs/owned-units';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { attempt, Failure } from '../ocf/failure';
@@ -20,7 +19,6 @@ import { consoleServerInUse, isConsoleServer } from './consoles';
 import { chooseDhcp, dhcpUnits } from './dhcp/dhcpd';
 import { roleIsExported, roleUsesNfs } from './nfs/service';
 import { packageOf } from './packages';
-import { hookCommand, type Service } from './service';
 
 /** The services that a resource is to run. */
 export interface RequestedServices {
@@ -164,39 +162,14 @@ export function servicesToStop(
   });
 }
 
-/** All units of the management node on this node, for the cluster to control. */
-export function roleOwnedUnits(): OwnedUnit[] {
-  return ownedUnits(serviceNames.map((name) => ({ name, units: unitsOf(name) })));
-}
-
 /** The units that the cluster controls for these services, including units that must not run beside them. */
-export function ownedUnits(services: readonly ServiceInstance[]): OwnedUnit[] {
+export function controlledUnits(services: readonly ServiceInstance[]): string[] {
   // An NFS server that also has exports of this host still starts at boot, but needs the settings.
   const own = services.filter(({ name }) => belongsToRole(name) || (name === 'nfs' && roleUsesNfs()));
-  const units = new Set(own.flatMap((service) => [...service.units, ...conflictingUnits(service)]));
-  return [...units].map((unit) => ({ unit, settings: settingsFor(unit) }));
+  return [...new Set(own.flatMap((service) => [...service.units, ...conflictingUnits(service)]))];
 }
 
 /** Returns the names of the units that must be disabled at boot. */
 export function ownedUnitNames(services: readonly ServiceInstance[]): string[] {
-  return ownedUnits(services.filter(({ name }) => belongsToRole(name))).map(({ unit }) => unit);
-}
-
-/**
- * Returns the drop-in settings for a unit. They never vary, because a change would need a systemd reload during a takeover. Services with
- * data on the shared directory are stopped by signal only: a stop command would read their configuration from storage that may be dead.
- */
-function settingsFor(unit: string): string[] {
-  const name = serviceNames.find((each) => unitsOf(each).includes(unit));
-  const { supervisor, settings, hooks, data, generator, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
-  return [
-    // `always` also covers SIGTERM, which systemd does not count as a failure. The retries would use up the start limit, which
-    // also refuses an administrator's start, so the monitor ends a crash loop instead. [Service] takes only this older name of the limit.
-    ...(supervisor === 'systemd' ? ['Restart=always', 'RestartSec=1s', 'StartLimitInterval=0'] : []),
-    ...(data && data.directories.length > 0 ? ['ExecStop='] : []),
-    ...(stopsAtOnce ? ['ExecStop=', 'KillSignal=SIGTERM'] : []),
-    ...(settings?.[unit] ?? []),
-    ...(hooks?.(unit) ?? []),
-    ...(generator ? [`ExecStartPost=-${hookCommand('unit-started', unit)}`] : []),
-  ];
+  return controlledUnits(services.filter(({ name }) => belongsToRole(name)));
 }

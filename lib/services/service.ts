@@ -1,5 +1,6 @@
 import { isInstalled } from '../host/programs/run';
 import { selfCommand } from '../host/programs/self';
+import type { UnitDefinition } from '../host/programs/unit-definition';
 import { hasUnitFile, installedUnit } from '../host/programs/unit-files';
 import type { Deadline } from '../ocf/deadline';
 import type { Failure } from '../ocf/failure';
@@ -36,10 +37,10 @@ export interface Service {
   readonly portOf?: (site: SiteTable) => number | undefined;
   /** The kernel does its work: its unit has no process, and no process holds its port. */
   readonly inKernel?: boolean;
-  /** Lines for the unit's [Service] section while the cluster owns it, by unit name. */
-  readonly settings?: Readonly<Record<string, readonly string[]>>;
+  /** Returns lines for the [Service] section of one of its units, while the cluster owns it. */
+  readonly settings?: (unit: UnitDefinition) => readonly string[];
   /** Further [Service] lines that run xcatha itself. Unlike `settings`, they do not stay after a removal. */
-  readonly hooks?: (unit: string) => readonly string[];
+  readonly hooks?: (unit: UnitDefinition) => readonly string[];
   /** While the cluster owns its unit, a stop does not wait for its clients. */
   readonly stopsAtOnce?: boolean;
   /** A DHCP offer sends nodes to it: it starts before the DHCP server and stops after it. It has no `data`. */

@@ -43,7 +43,7 @@ export interface Distribution {
   readonly family: DistributionFamily;
   /** This release is not in the table, so units are looked up under all known names. */
   readonly assumed: boolean;
-  /** The DHCP server that xCAT uses if site.dhcpbackend is not set. */
+  /** The DHCP server that xCAT 2.18 or later uses if site.dhcpbackend is not set. */
   readonly dhcp: DhcpBackend;
 }
 

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readLocalFile } from '../host/files/local-file';
 import { failureText, isInstalled, run } from '../host/programs/run';
 import { installedUnit } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
@@ -8,7 +7,7 @@ import { asidePath, notAttached } from '../host/storage/attachment';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { xcat } from './client';
-import { attachmentsOf, configurationDirectory, xcatdUnit } from './layout';
+import { attachmentsOf, configurationDirectory, installedVersion, xcatdUnit } from './layout';
 
 /** Returns why xCAT counts as not installed on this node, or undefined if it is installed. */
 export function notInstalledReason(): string | undefined {
@@ -38,21 +37,13 @@ function hasTables(directory: string): boolean {
   return existsSync(join(directory, 'site.sqlite')) || existsSync(join(directory, 'cfgloc'));
 }
 
-/** Where xCAT's build puts its version: `'Version '    . '2.19.0' . ' (git commit …`. */
-const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
-
-/** Extracts the version from the text of `versionFile`. */
-export function versionIn(text: string): string | undefined {
-  return /'Version '\s*\.\s*'(\d[^'\s]*)'/.exec(text)?.[1];
-}
-
 /**
  * Returns the xCAT version on this node, such as 2.17.0, or undefined if it is unknown. The version file is tried first, because a command
  * has to wait for xcatd and its database, which may be at a virtual address that is not up yet. If xcatd does not run, or is starting or
  * stopping (as after a killed run), the client runs with XCATBYPASS, which takes a second longer.
  */
 export async function xcatVersion(deadline: Deadline): Promise<string | undefined> {
-  const written = versionIn(readLocalFile(versionFile) ?? '');
+  const written = installedVersion();
   if (written !== undefined) return written;
   const running = unitProcesses(xcatdUnit).length > 0;
   return (running ? await versionFrom({}, deadline) : undefined) ?? versionFrom({ XCATBYPASS: '1' }, deadline);

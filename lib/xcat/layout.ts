@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { readLocalFile } from '../host/files/local-file';
 import { trimSlash } from '../host/files/paths';
 import type { Attachment } from '../host/storage/attachment';
 import { type ServerEngine, serverEngines, serverPathsOf } from './database-servers';
@@ -14,6 +15,19 @@ export function engineOf(text: string | undefined): DatabaseEngine {
 export const databaseEngines: readonly DatabaseEngine[] = ['sqlite', ...serverEngines];
 
 export const xcatdUnit = 'xcatd';
+
+/** Where xCAT's build puts its version: `'Version '    . '2.19.0' . ' (git commit …`. */
+const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
+
+/** The version of this node's xCAT, if its files state one. Throws system errors. */
+export function installedVersion(): string | undefined {
+  return versionIn(readLocalFile(versionFile) ?? '');
+}
+
+/** Extracts the version from the text of `versionFile`. */
+export function versionIn(text: string): string | undefined {
+  return /'Version '\s*\.\s*'(\d[^'\s]*)'/.exec(text)?.[1];
+}
 
 /** The directory of xCAT's configuration, and with SQLite of its tables. */
 export const configurationDirectory = '/etc/xcat';

@@ -20,11 +20,12 @@ export function iniSetting(
   key: string,
 ): { readonly value: string; readonly file: string } | undefined {
   return files
-    .flatMap((file) => valuesIn(readTextFile(file) ?? '', section, key).map((value) => ({ value, file })))
+    .flatMap((file) => iniValues(readTextFile(file) ?? '', section, key).map((value) => ({ value, file })))
     .at(-1);
 }
 
-function valuesIn(text: string, section: string, key: string): string[] {
+/** All assignments of a key in a text, in order. */
+export function iniValues(text: string, section: string, key: string): string[] {
   let current: string | undefined;
   return textLines(text).flatMap((line) => {
     current = /^\s*\[(.*)\]\s*$/.exec(line)?.[1] ?? current;

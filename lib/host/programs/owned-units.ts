@@ -1,14 +1,14 @@
 import { existsSync, mkdirSync, readdirSync, rmdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { removeFile, replaceFile } from '../files/atomic-file';
 import { jsonValue, withFields } from '../files/json';
 import { namesIn, readLocalFile } from '../files/local-file';
 import { run, runOk } from './run';
+import { ownDropIns } from './unit-definition';
 import { hasUnitFile } from './unit-files';
 
 const runtimeDirectory = '/run/systemd/system';
-const dropInName = '50-xcatha.conf';
 
 /** pacemaker.service is ordered after this target of the resource-agents package, which systemd stops only at shutdown. */
 export const stopOrderTarget = 'resource-agents-deps.target';
@@ -32,6 +32,8 @@ function dropInText(settings: readonly string[]): string {
 export interface OwnedUnit {
   readonly unit: string;
   readonly settings?: readonly string[];
+  /** A permanent drop-in with exactly these settings does not fit the unit, and is deleted. */
+  readonly obsolete?: readonly string[];
 }
 
 /**
@@ -42,9 +44,10 @@ const loadedUnitsFile = '/run/xcatha-units.json';
 
 /** Puts units under the cluster's control, until releaseUnits or the next boot. @throws Failure as runOk; system errors. */
 export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadline): Promise<void> {
-  const wanted = units.map(({ unit, settings = [] }) => ({ unit, text: dropInText(settings) }));
-  const toWrite = wanted.filter(({ unit, text }) => readLocalFile(dropInFile(unit)) !== text);
-  for (const { unit, text } of toWrite) {
+  const wanted = units.map((one) => ({ ...one, text: dropInText(one.settings ?? []) }));
+  const toWrite = wanted.filter((one) => !isUpToDate(one));
+  for (const { unit, text, obsolete } of toWrite) {
+    if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
     mkdirSync(dropInDirectory(unit), { recursive: true, mode: 0o755 });
     await replaceFile(dropInFile(unit), text);
   }
@@ -57,20 +60,27 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   await replaceFile(loadedUnitsFile, JSON.stringify(read));
 }
 
+function isUpToDate({ unit, settings = [], obsolete }: OwnedUnit): boolean {
+  return readLocalFile(dropInFile(unit)) === dropInText(settings) && !hasPermanent(unit, obsolete);
+}
+
 /**
  * Updates the drop-ins that an earlier release has written. Units that are not in `known` keep their settings. @throws as takeOverUnits.
  */
 export function updateOwnedUnits(deadline: Deadline, known: readonly OwnedUnit[] = []): Promise<void> {
-  const units = ownedUnitsNow().map((unit) => {
+  return takeOverUnits(currentUnits(known), deadline);
+}
+
+/** Whether `updateOwnedUnits` would change a drop-in. */
+export function hasOutdatedDropIns(known: readonly OwnedUnit[]): boolean {
+  return !currentUnits(known).every(isUpToDate);
+}
+
+function currentUnits(known: readonly OwnedUnit[]): OwnedUnit[] {
+  return ownedUnitsNow().map((unit) => {
     const lines = (readLocalFile(dropInFile(unit)) ?? '').trimEnd().split('\n');
     return known.find((one) => one.unit === unit) ?? { unit, settings: lines.slice(lines.indexOf(noRestart) + 1) };
   });
-  return takeOverUnits(units, deadline);
-}
-
-/** Whether `updateOwnedUnits` would rewrite a drop-in. */
-export function hasOutdatedDropIns(): boolean {
-  return ownedUnitsNow().some((unit) => !readLocalFile(dropInFile(unit))?.startsWith(dropInText([])));
 }
 
 /**
@@ -96,12 +106,23 @@ export function ownedUnitsNow(): string[] {
 
 /** Adds permanent [Service] settings to a unit. Returns the path of the drop-in. @throws Failure as runOk; system errors. */
 export async function configureUnit(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
-  const directory = `/etc/systemd/system/${unit}.service.d`;
-  mkdirSync(directory, { recursive: true, mode: 0o755 });
-  const file = join(directory, 'xcat.conf');
-  await replaceFile(file, `${['[Service]', ...settings].join('\n')}\n`);
+  const file = permanentFile(unit);
+  mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
+  await replaceFile(file, permanentText(settings));
   await reloadUnits(deadline);
   return file;
+}
+
+function hasPermanent(unit: string, settings: readonly string[] | undefined): boolean {
+  return settings !== undefined && readLocalFile(permanentFile(unit)) === permanentText(settings);
+}
+
+function permanentFile(unit: string): string {
+  return `/etc/systemd/system/${unit}.service.d/${ownDropIns.permanent}`;
+}
+
+function permanentText(settings: readonly string[]): string {
+  return `${['[Service]', ...settings].join('\n')}\n`;
 }
 
 /** Whether systemd needs a daemon-reload for these units, as after an action that was killed before its reload. */
@@ -118,7 +139,7 @@ function dropInDirectory(unit: string): string {
 }
 
 function dropInFile(unit: string): string {
-  return join(dropInDirectory(unit), dropInName);
+  return join(dropInDirectory(unit), ownDropIns.runtime);
 }
 
 /** @throws Failure as runOk. */

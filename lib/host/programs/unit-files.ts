@@ -1,6 +1,5 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { readLocalFile } from '../files/local-file';
 
 // Unit names and unit files. Nothing here asks systemd.
 
@@ -57,13 +56,6 @@ export function installedUnit(
 export function hasUnitFile(name: string): boolean {
   const files = unitDirectories.filter((path) => !path.includes('/generator')).map((path) => join(path, name));
   return files.some((file) => existsSync(file) && realpathSync(file) !== '/dev/null');
-}
-
-/** The commands that a service's own unit file starts it with, as written there. Throws system errors. */
-export function startCommands(unit: string): string[] {
-  const file = unitDirectories.map((path) => join(path, `${unit}.service`)).find((path) => existsSync(path));
-  const text = (file && readLocalFile(file)) ?? '';
-  return text.replaceAll('\\\n', ' ').match(/(?<=^ExecStart=).+/gm) ?? [];
 }
 
 export type Trigger = `${string}.${'path' | 'timer'}`;

@@ -29,7 +29,6 @@ import {
   chooseServices,
   needsNoXcatd,
   ownedUnitNames,
-  ownedUnits,
   type RequestedServices,
   requestedForAction,
   type ServiceInstance,
@@ -38,6 +37,7 @@ import {
   withChosenDhcp,
 } from '../selection';
 import { updateTftp } from '../tftp';
+import { ownedUnits } from '../unit-settings';
 import { installFlushHook } from '../xcatd/flush-hook';
 import { runsTftp, xcatdIsUp } from '../xcatd/service';
 import { cancelGeneration, correctDhcp, generateConfigurations } from './pending-config';

@@ -5,8 +5,9 @@ import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { Running } from '../running';
-import { ownedUnitNames, roleOwnedUnits, type ServiceInstance, serviceNamesOf } from '../selection';
+import { ownedUnitNames, type ServiceInstance, serviceNamesOf } from '../selection';
 import { updateTftp } from '../tftp';
+import { roleOwnedUnits } from '../unit-settings';
 
 /** For the deep monitor: keeps the units of healthy services under the cluster's control. Failures are only logged. */
 export async function maintainUnits({ services, site }: Running, { deadline, log }: ActionContext): Promise<void> {

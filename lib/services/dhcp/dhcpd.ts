@@ -1,4 +1,5 @@
 import { probeSocket } from '../../host/network/service-requests';
+import type { UnitDefinition } from '../../host/programs/unit-definition';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
@@ -9,6 +10,7 @@ import {
   type UnitNames,
   unitNames,
 } from '../../xcat/distribution';
+import { installedVersion } from '../../xcat/layout';
 import { hookCommand, installedUnits, type Service } from '../service';
 import { kea } from './kea';
 
@@ -35,9 +37,7 @@ export const dhcpd: Service = {
   supervisor: 'systemd',
   critical: true,
   udp: [67],
-  // Debian's unit wraps an init script. Without these settings systemd would not notice the daemon's exit, and a stop would signal only the
-  // process that it knows: neither the IPv6 server nor one that was started without them.
-  settings: { 'isc-dhcp-server': ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'] },
+  settings: (unit) => (wrapsInitScript(unit) ? initScriptSettings : []),
   hooks: serverHooks,
   data: {
     directories: ['/etc/dhcp', '/var/lib/dhcp', '/var/lib/dhcpd', ...kea.directories],
@@ -60,6 +60,17 @@ export const dhcpd: Service = {
   ask: hangProblem,
 };
 
+/**
+ * Without these settings systemd would not notice the exit of a daemon that Debian's init script has started, and a stop would signal only
+ * the process that it knows: neither the IPv6 server nor one that was started without them.
+ */
+export const initScriptSettings = ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'];
+
+/** Ubuntu's unit has the same name, but runs the daemon itself, with another PID file. */
+function wrapsInitScript({ type, startCommands }: UnitDefinition): boolean {
+  return type === 'forking' && startCommands.some((command) => command.includes('/init.d/isc-dhcp-server '));
+}
+
 /** Equals Restart=always, under which systemd before 251 also repeats a start that ExecCondition has skipped. */
 const restartUnlessSkipped = ['Restart=on-failure', 'RestartForceExitStatus=0 SIGHUP SIGINT SIGTERM SIGPIPE'];
 
@@ -67,7 +78,7 @@ const restartUnlessSkipped = ['Restart=on-failure', 'RestartForceExitStatus=0 SI
  * Returns hooks that keep the server from starting on a passive node, and add the virtual addresses to its configuration before it is read.
  * makedhcp restarts ISC dhcpd but reloads Kea, so Kea needs a reload hook too.
  */
-function serverHooks(unit: string): string[] {
+function serverHooks({ name: unit }: UnitDefinition): string[] {
   // One process does both, because every takeover waits for it.
   const beforeStart = (backend: DhcpBackend) => [
     `ExecCondition=${hookCommand('dhcp-condition', backend)}`,
@@ -103,8 +114,15 @@ async function hangProblem(_site: SiteTable, deadline: Deadline, limitMs = answe
 
 /** Returns the DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or unset) selects on this node. */
 export function wantedDhcp(asked: string | undefined, usual: DhcpBackend = thisDistribution().dhcp): DhcpBackend {
+  if (!xcatKnowsKea()) return 'isc';
   const word = asked?.trim().toLowerCase();
   return word === 'isc' || word === 'kea' ? word : usual;
+}
+
+/** Before 2.18, xCAT has neither Kea nor site.dhcpbackend. An unknown version counts as recent. */
+function xcatKnowsKea(): boolean {
+  const [major = Number.POSITIVE_INFINITY, minor = 0] = installedVersion()?.match(/\d+/g)?.map(Number) ?? [];
+  return major > 2 || (major === 2 && minor >= 18);
 }
 
 /** Like wantedDhcp, but falls back to the other server if only that one is installed. `note` explains a fallback. */
@@ -116,6 +134,7 @@ export function chooseDhcp(
   const wanted = wantedDhcp(asked, dhcp);
   const other = wanted === 'isc' ? 'kea' : 'isc';
   if (isInstalled(wanted) || !isInstalled(other)) return { backend: wanted };
-  const why = asked?.trim().toLowerCase() === wanted ? 'site.dhcpbackend says so' : `usual on ${name}`;
+  const source = asked?.trim().toLowerCase() === wanted ? 'site.dhcpbackend says so' : `usual on ${name}`;
+  const why = xcatKnowsKea() ? source : 'the only one that this xCAT knows';
   return { backend: other, note: `DHCP by ${other}: ${wanted} (${why}) is not installed on this node` };
 }

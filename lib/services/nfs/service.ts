@@ -1,7 +1,7 @@
 import { configuredExports, currentExports, exportFiles, type NfsExport } from '../../host/exports';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { startCommands } from '../../host/programs/unit-files';
+import type { UnitDefinition } from '../../host/programs/unit-definition';
 import { isSingleNodeFileSystem, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
@@ -43,11 +43,13 @@ const serverScope = 'xcat-management-node';
  * The kernel takes the scope from the host name of the process that sets the number of threads, so that process gets a host name of its own.
  * The last line sets the number again, for where another drop-in replaces ExecStart.
  */
-function scopeHooks(unit: string): string[] {
-  const own = unit === nfs.units()[0] ? startCommands(unit) : [];
-  if (own.length === 0) return [];
+function scopeHooks({ name, replaceableCommands }: UnitDefinition): string[] {
+  if (name !== nfs.units()[0] || replaceableCommands.length === 0) return [];
   const renamed = `/usr/bin/unshare --uts /bin/sh -c 'hostname ${serverScope} && exec "$$@"' sh `;
-  const commands = own.map((command) => command.replace(/^[-+!:]*/, (flags) => flags + renamed));
+  // A command with the prefix `@` names its argv[0], and stays as it is.
+  const commands = replaceableCommands.map((command) =>
+    command.replace(/^[-+!:]*(?![-+!:@])/, (flags) => flags + renamed),
+  );
   const threads = '/proc/fs/nfsd/threads';
   return [
     ...['', ...commands].map((command) => `ExecStart=${command}`),

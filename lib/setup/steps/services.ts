@@ -18,6 +18,7 @@ import {
   takeOverUnits,
   updateOwnedUnits,
 } from '../../host/programs/owned-units';
+import { unitDefinition } from '../../host/programs/unit-definition';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import {
   disableAtBoot,
@@ -48,7 +49,8 @@ import {
 } from '../../services/nfs/exports';
 import { stopServer } from '../../services/nfs/server';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
-import { chooseServices, roleOwnedUnits, type ServiceInstance, withChosenDhcp } from '../../services/selection';
+import { chooseServices, type ServiceInstance, withChosenDhcp } from '../../services/selection';
+import { roleOwnedUnits } from '../../services/unit-settings';
 import { starterFacts } from '../../site/facts/unit-starters';
 import { findingText } from '../../site/finding';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
@@ -113,7 +115,7 @@ export const services: Step<ServicesMemo> = {
     const running = runningHere(context);
     const enabled = await enabledAmong(bootUnits(context.database));
     const keeps = needsConfigBackup(context);
-    const isOutdated = hasOutdatedDropIns();
+    const isOutdated = hasOutdatedDropIns(roleOwnedUnits());
     const dhcp = await dhcpToRestart(context);
     const exported = exportsToWithdraw(context);
     if (running.length + enabled.length + exported.length === 0 && !keeps && !isOutdated && !dhcp)
@@ -414,8 +416,8 @@ async function startStandalone(
   // The cluster never ran this configuration, so the next step restores the service as it was.
   if (configuration?.state === 'edited') return;
   for (const unit of service.units) {
-    const settings = catalogue[service.name].settings?.[unit];
-    if (settings) say(`${unit} is configured for xCAT in ${await configureUnit(unit, settings, deadline)}`);
+    const settings = catalogue[service.name].settings?.(unitDefinition(unit)) ?? [];
+    if (settings.length > 0) say(`${unit} is configured for xCAT in ${await configureUnit(unit, settings, deadline)}`);
   }
   const isDns = service.name === 'named';
   if (isDns) await correctDnsConfiguration(site, deadline);

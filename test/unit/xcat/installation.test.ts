@@ -1,5 +1,6 @@
 import { test } from 'tap';
-import { installCommand, installProblem, installXcat, versionIn } from '../../../lib/xcat/installation';
+import { installCommand, installProblem, installXcat } from '../../../lib/xcat/installation';
+import { versionIn } from '../../../lib/xcat/layout';
 
 test('the install command is split into arguments, and shell syntax is refused', async (t) => {
   t.same(installCommand(' go-xcat  --yes install '), ['go-xcat', '--yes', 'install']);
