@@ -3,6 +3,7 @@ import { detach } from '../host/storage/attaching';
 import { type Attachment, attachmentState } from '../host/storage/attachment';
 import { adoptReplacement } from '../host/storage/copy-in';
 import { replacementAt } from '../host/storage/replacement';
+import { freeDisk } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
@@ -75,13 +76,17 @@ export function requireDetached(attachments: readonly Attachment[]): void {
   if (left.length > 0) throw new Failure('path-busy', `still attached to the shared directory: ${left.join(', ')}`);
 }
 
-/** A released record tells the next owner that all is written. Where it cannot be released, this node reports that later. Never throws. */
+/**
+ * Leaves the storage to the next owner. A released record tells it that all is written. Where the record cannot be released, this node
+ * reports that later. @throws Failure `path-busy` as freeDisk.
+ */
 export async function release(
   directory: string,
   database: DatabaseEngine,
   known: AttachedSet | undefined,
   { node, deadline, log }: ActionContext,
 ): Promise<void> {
+  await freeDisk(directory, deadline.reserving(4000), log.warning);
   // Outside of a cluster nobody waits for a report.
   const isInCluster = () => node !== undefined && pacemakerRuns();
   let hangs = false;

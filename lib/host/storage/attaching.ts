@@ -226,7 +226,7 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
   // A lazy unmount works on hung storage too.
   if (problem !== '') problem = await tried('--lazy');
   if (problem !== '') throw busy(path, problem);
-  if (hasMounts && mount) await unmountCopies([mount], deadline, say);
+  if (hasMounts && mount) await unmountCopies([mount], mount, deadline, say);
 }
 
 function busy(path: string, problem: string): Failure {

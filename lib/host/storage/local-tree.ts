@@ -2,6 +2,7 @@ import { PassThrough } from 'node:stream';
 import { type CommandResult, type RunOptions, run, runOk } from '../programs/run';
 import { type Attachment, asidePath, attachmentState, isBound } from './attachment';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
+import { inNamespace } from './namespaces';
 import { pathBehindLinks } from './storage';
 import { mountsBelow } from './submounts';
 
@@ -72,7 +73,7 @@ export async function withLocalTree<T>(attachment: Attachment, work: (tree: Tree
       const onOutput = (text: string) => resolve(Number.parseInt(text, 10));
       runOk('unshare', words, { input, onOutput, timeoutMs: holdMs }).catch(reject);
     });
-    await runOk('umount', [`--namespace=${namespace}`, '--lazy', '--internal-only', '--no-mtab', tree.path]);
+    await runOk(...inNamespace(namespace, 'umount', ['--lazy', '--internal-only', '--no-mtab', tree.path]));
     return await work({ ...tree, namespace });
   } finally {
     input.end();
@@ -91,6 +92,5 @@ export function runIn(
   args: readonly string[],
   options: RunOptions,
 ): Promise<CommandResult> {
-  if (namespace === undefined) return run(program, args, options);
-  return run('nsenter', ['--mount', `--target=${namespace}`, program, ...args], options);
+  return run(...inNamespace(namespace, program, args), options);
 }

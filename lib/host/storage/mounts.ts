@@ -13,6 +13,9 @@ export interface Mount {
   readonly type: string;
   /** What it was mounted from: a block device, or what the file system calls its server. */
   readonly source: string;
+  /** Mounts of one peer group pass their submounts and unmounts on to each other, and to their slaves. */
+  readonly peerGroup?: string;
+  readonly isSlave?: true;
 }
 
 let lastRead: readonly Mount[] | undefined;
@@ -39,7 +42,10 @@ export function parseMounts(text: string): Mount[] {
       const fields = line.split(' ');
       const [id = '', , device = '', root = '', mountPoint = ''] = fields;
       // Any number of optional fields stands before the dash.
-      const [type = '', source = ''] = fields.slice(fields.indexOf('-', 6) + 1);
+      const dash = fields.indexOf('-', 6);
+      const tag = (name: string) => fields.slice(6, dash).find((field) => field.startsWith(name));
+      const peerGroup = tag('shared:');
+      const [type = '', source = ''] = fields.slice(dash + 1);
       // NFS always gives / as the root, and the directory as part of the source.
       const directory = isNfs(type) ? source.replace(/^.*?:(?=\/)/, '').replace(/(.)\/+$/, '$1') : root;
       return {
@@ -49,6 +55,8 @@ export function parseMounts(text: string): Mount[] {
         mountPoint: decodeOctalEscapes(mountPoint),
         type,
         source,
+        ...(peerGroup && { peerGroup }),
+        ...(tag('master:') && { isSlave: true }),
       };
     });
 }

@@ -1,12 +1,12 @@
-import { readlinkSync } from 'node:fs';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { isBelow } from '../files/paths';
-import { allProcesses, ancestors, killProcess, processesUsing, programName } from '../programs/processes';
+import { ancestors, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
-import { isSingleNodeFileSystem, type Mount, parseMounts, readMounts } from './mounts';
-import { rememberStuckChild } from './storage';
+import { isSingleNodeFileSystem, type Mount, mountAt, mountOf, ownFileSystem, readMounts } from './mounts';
+import { inNamespace, mountsKeeping, type Namespace, otherNamespaces } from './namespaces';
+import { pathBehindLinks, rememberStuckChild } from './storage';
 import { isCovered, mountText, outermost } from './submounts';
 
 // Unmounting what others have mounted in the shared data.
@@ -41,7 +41,7 @@ export async function unmountAll(find: () => Mount[], home: Mount, deadline: Dea
     rememberStuckChild(top.mountPoint, result.survivor);
     return;
   }
-  if (found.length > 0) await unmountCopies(found, deadline, say);
+  if (found.length > 0) await unmountCopies(found, home, deadline, say);
 }
 
 async function unmountTree(top: Mount, home: Mount, deadline: Deadline, say: Say): Promise<CommandResult> {
@@ -53,57 +53,102 @@ async function unmountTree(top: Mount, home: Mount, deadline: Deadline, say: Say
   }
   if (!isSingleNodeFileSystem(home)) return umount(['--lazy', mountPoint], deadline);
   await endProcessesUsing(mountPoint, deadline, say);
-  // A lazy unmount would hide that the disk is still in use when the other node mounts it.
-  const mayUseDisk = ({ device, source, type }: Mount) =>
-    device === home.device || imageOf(source) !== undefined || type === 'overlay';
-  return umount([tree.some(mayUseDisk) ? '--recursive' : '--lazy', mountPoint], deadline);
+  return umount([mayUseDisk(tree, home) ? '--recursive' : '--lazy', mountPoint], deadline);
 }
 
-/** Unmounts the copies that other mount namespaces have of these mounts. */
-export async function unmountCopies(originals: readonly Mount[], deadline: Deadline, say: Say): Promise<void> {
+/** Whether a lazy unmount of these mounts could hide that the disk is still in use when the other node mounts it. */
+function mayUseDisk(tree: readonly Mount[], home: Mount): boolean {
+  const uses = ({ device, source, type }: Mount) =>
+    device === home.device || imageOf(source) !== undefined || type === 'overlay';
+  return isSingleNodeFileSystem(home) && tree.some(uses);
+}
+
+/** Unmounts the copies that other mount namespaces have of these mounts. Failures are only logged. */
+export async function unmountCopies(
+  originals: readonly Mount[],
+  home: Mount,
+  deadline: Deadline,
+  say: Say,
+): Promise<void> {
   const isCopy = (mount: Mount) =>
     originals.some(({ mountPoint, device }) => mountPoint === mount.mountPoint && device === mount.device);
-  for (const pid of otherNamespaces()) {
-    const inside = [`--namespace=${pid}`];
-    const copies = () => {
-      const mounts = parseMounts(attempt(() => readLocalFile(`/proc/${pid}/mountinfo`)) ?? '');
-      return mounts.filter((mount) => isCopy(mount) && !isCovered(mounts, mount));
-    };
+  await unmountElsewhere((mounts) => mounts.filter(isCopy), home, deadline, say);
+}
+
+/**
+ * Makes sure that no other mount namespace keeps the directory's file system mounted once this node has unmounted it. Does nothing for a
+ * file system that two nodes may have mounted. @throws Failure `path-busy`.
+ */
+export async function freeDisk(directory: string, deadline: Deadline, say: Say): Promise<void> {
+  const path = pathBehindLinks(readMounts(), directory);
+  const home = mountOf(readMounts(), path);
+  if (!home || !isSingleNodeFileSystem(home) || ownFileSystem(readMounts(), path)) return;
+  const find = (mounts: readonly Mount[]) => mountsKeeping(path, home, readMounts(), mounts);
+  const holders = () =>
+    otherNamespaces().flatMap(({ pids, mounts }) => {
+      const kept = outermost(find(mounts())).map(({ mountPoint }) => mountPoint);
+      return kept.length === 0 ? [] : `${kept.join(', ')} for ${processNamesText(pids.slice(0, 1))}`;
+    });
+  if (holders().length === 0) return;
+  await unmountElsewhere(find, home, deadline, say);
+  // A namespace may be about to end, or still be under construction.
+  if (await waitUntil(() => holders().length === 0, deadline.within(endingMs))) return;
+  const text = `${home.source} stays mounted in another mount namespace, so no other node may mount it`;
+  throw new Failure('path-busy', `${text}: ${holders().join('; ')}`);
+}
+
+/** Unmounts what `find` selects from the mounts of each other namespace. */
+async function unmountElsewhere(
+  find: (mounts: readonly Mount[]) => Mount[],
+  home: Mount,
+  deadline: Deadline,
+  say: Say,
+): Promise<void> {
+  for (const namespace of otherNamespaces()) {
     const tried = new Set<string>();
-    const next = () => outermost(copies()).find(({ id }) => !tried.has(id));
+    const next = () => {
+      const mounts = namespace.mounts();
+      const reachable = (mount: Mount) => mountAt(mounts, mount.mountPoint) === mount && !isCovered(mounts, mount);
+      return outermost(find(mounts).filter(reachable)).find(({ id }) => !tried.has(id));
+    };
     for (let top = next(); top !== undefined && !deadline.passed(); top = next()) {
       tried.add(top.id);
-      const isolated = await makePrivate(top.mountPoint, deadline, inside);
-      const result = isolated.code === 0 ? await umount([...inside, '--lazy', top.mountPoint], deadline) : isolated;
-      if (result.code !== 0)
-        say(`${top.mountPoint} stays mounted for ${processNamesText([pid])}: ${failureText(result)}`);
+      const result = await unmountCopy(namespace, top, home, deadline, say);
+      if (result === undefined || result.code === 0) continue;
+      say(
+        `${top.mountPoint} stays mounted for ${processNamesText(namespace.pids.slice(0, 1))}: ${failureText(result)}`,
+      );
       if (result.timedOut) return;
     }
   }
 }
 
-/** Returns one process for each other mount namespace that root has created. Namespaces inside a user namespace are ignored. */
-function otherNamespaces(): number[] {
-  const link = (pid: number, name: string) => attempt(() => readlinkSync(`/proc/${pid}/${name}`));
-  const users = link(process.pid, 'ns/user');
-  // A process in a chroot sees only a part of its namespace.
-  const candidates = allProcesses().filter((pid) => link(pid, 'ns/user') === users && link(pid, 'root') === '/');
-  const byNamespace = new Map(candidates.map((pid) => [link(pid, 'ns/mnt'), pid]));
-  for (const namespace of [link(process.pid, 'ns/mnt'), undefined]) byNamespace.delete(namespace);
-  return [...byNamespace.values()];
+/** Returns undefined if the namespace has ended, or must not be entered. */
+async function unmountCopy(
+  { pids, mounts, entrance }: Namespace,
+  { mountPoint }: Mount,
+  home: Mount,
+  deadline: Deadline,
+  say: Say,
+): Promise<CommandResult | undefined> {
+  if (entrance() === undefined) return undefined;
+  const tree = mounts().filter((mount) => isBelow(mount.mountPoint, [mountPoint]));
+  const usesDisk = mayUseDisk(tree, home);
+  if (usesDisk) await endProcessesUsing(mountPoint, deadline, say, pids);
+  const pid = entrance();
+  if (pid === undefined) return undefined;
+  const isolated = await makePrivate(mountPoint, deadline, pid);
+  return isolated.code === 0 ? umount([usesDisk ? '--recursive' : '--lazy', mountPoint], deadline, pid) : isolated;
 }
 
 /** Keeps an unmount of anything in this tree from spreading to the mounts that it was bound from. */
-export function makePrivate(
-  mountPoint: string,
-  deadline: Deadline,
-  options: readonly string[] = [],
-): Promise<CommandResult> {
-  return run('mount', [...plainly, ...options, '--make-rprivate', mountPoint], { deadline, timeoutMs: commandLimitMs });
+export function makePrivate(mountPoint: string, deadline: Deadline, namespace?: number): Promise<CommandResult> {
+  const words = [...plainly, '--make-rprivate', mountPoint];
+  return run(...inNamespace(namespace, 'mount', words), { deadline, timeoutMs: commandLimitMs });
 }
 
-function umount(words: readonly string[], deadline: Deadline): Promise<CommandResult> {
-  return run('umount', [...plainly, ...words], { deadline, timeoutMs: commandLimitMs });
+function umount(words: readonly string[], deadline: Deadline, namespace?: number): Promise<CommandResult> {
+  return run(...inNamespace(namespace, 'umount', [...plainly, ...words]), { deadline, timeoutMs: commandLimitMs });
 }
 
 /** The file behind a loop device; undefined for any other device. */
@@ -113,9 +158,14 @@ export function imageOf(device: string): string | undefined {
 }
 
 /** Ends the processes that use a path with SIGTERM and then SIGKILL, as the Filesystem agent does. Our own ancestors are spared. */
-export async function endProcessesUsing(path: string, deadline: Deadline, say: Say): Promise<void> {
+export async function endProcessesUsing(
+  path: string,
+  deadline: Deadline,
+  say: Say,
+  among?: readonly number[],
+): Promise<void> {
   const spared = ancestors();
-  const users = () => processesUsing([path]).filter((pid) => !spared.includes(pid));
+  const users = () => processesUsing([path]).filter((pid) => !spared.includes(pid) && (among?.includes(pid) ?? true));
   const found = users();
   if (found.length > 0) say(`ending processes that still use ${path}: ${processNamesText(found)}`);
   for (const signal of ['SIGTERM', 'SIGKILL'] as const) {

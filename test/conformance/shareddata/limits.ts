@@ -20,12 +20,14 @@ export async function mountsBelow(t: Test, { agents, node }: Scene): Promise<voi
     for (const name of ['dev', 'sys', 'run']) await node.run(['mount', '--rbind', `/${name}`, `${image}/${name}`]);
     for (let turn = 0; turn < 2; turn++) await node.run(['mount', '-t', 'proc', 'proc', `${image}/proc`]);
     await node.run(['mount', '--bind', '/install/postscripts', `${image}/install`]);
+    // No unmount of the host reaches this namespace.
+    await node.run(['systemd-run', '--unit=private', 'unshare', '--mount', 'sleep', 'infinity']);
     succeeds(t, await agents.call(agent, 'start', { ...data, attach }), 'a repeated start');
     succeeds(t, await agents.call(agent, 'stop', { ...data, attach }), attach);
     t.equal(await mountPoints(), before, "the host's own mounts are all there, and no others");
     const everywhere = await node.run(['sh', '-c', 'cat /proc/[0-9]*/mountinfo 2>/dev/null; true']);
     t.notMatch(everywhere, /an.040image| \/install /, 'nor in the mount namespace of a service');
-    await node.run(['systemctl', 'stop', 'sandboxed']);
+    await node.run(['systemctl', 'stop', 'sandboxed', 'private']);
     await node.run(['rm', '-r', '--one-file-system', `${mounted}${image}`]);
   }
   await node.run(['umount', archive]);
