@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { guestDisks, type LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
-import { blankPair, setUpReplicated, waitReplicated } from './drbd-pair';
+import { blankPair, drbdStateOn, setUpReplicated, waitPeer, waitReplicated } from './drbd-pair';
 import { assertConfined } from './support';
 
 // A pair on DRBD with MariaDB and a replication network: the faults of docs/guide/drbd.md, with that page's own commands, then a power cut.
@@ -29,11 +29,6 @@ async function checksNotPassed(node: LabNode): Promise<{ id: string; state: stri
   return results.filter(({ state }: { state: string }) => state !== 'ok' && state !== 'skipped');
 }
 
-function waitDrbd(node: LabNode, state: string): Promise<unknown> {
-  const isSo = async () => (await node.readFile('/proc/drbd')).includes(state);
-  return waitUntil(isSo, limit.timeoutMs, `DRBD on ${node.name} has ${state}`);
-}
-
 test('a pair on DRBD through power cuts, a broken link, a split brain and a new disk', async (t) => {
   const site = await blankPair(t, 'drbd-mariadb', { engine: 'mariadb', secondNetwork: true, dataDiskMb: 512 });
   let active = await setUpReplicated(site);
@@ -55,8 +50,8 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
     const passive = site.other(active);
     await site.defineComputeNode(active, 'cn2', 12);
     await passive.cutNetwork('second');
-    await waitDrbd(active, 'ds:UpToDate/Outdated');
-    await waitDrbd(passive, 'cs:WFConnection');
+    await waitPeer(active, 'disk', 'Outdated');
+    await waitPeer(passive, 'connection', 'Connecting');
     for (const node of site.lab.nodes) {
       t.match(await status(node), { code: 1, notes: /cannot fail over: DRBD xcat is disconnected/ });
     }
@@ -72,7 +67,7 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
     await survivor.run(['crm_resource', '--cleanup'], limit);
     await survivor.run(['systemctl', 'start', 'xcatha-retry.service'], limit);
     await survivor.run(['crm_resource', '--wait'], limit);
-    t.match(await survivor.readFile('/proc/drbd'), 'ro:Secondary/');
+    t.equal((await drbdStateOn(survivor))?.role, 'Secondary');
     t.match(await status(survivor), { code: 2, state: 'stopped', notes: /must not start on mn\d: .* was fenced/ });
     t.comment((await survivor.exec(['xcatha-setup', 'status'], limit)).stdout);
   });
@@ -102,7 +97,7 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
     await active.restoreNetwork('second');
     await victim.boot();
     await site.lab.cluster.waitQuorate();
-    await waitDrbd(active, 'cs:StandAlone');
+    await waitPeer(active, 'connection', 'StandAlone');
     t.match(await status(active), { code: 1, activeNode: active.name, notes: /cannot fail over: .*split brain/ });
     await victim.run(['crm_resource', '--wait'], limit);
     // Guests do not load modules on demand.

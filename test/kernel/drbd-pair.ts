@@ -1,4 +1,5 @@
 import type { Test } from 'tap';
+import { type DrbdState, isInSync, parseDrbdStates } from '../../lib/host/storage/drbd';
 import type { Site } from '../cluster/site';
 import { guestDisks, type LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -27,11 +28,35 @@ export async function setUpReplicated(site: Site): Promise<LabNode> {
   return first;
 }
 
+/** The state of the resource in a node's kernel; undefined if it is down. On DRBD 9, /proc/drbd has no states. */
+export async function drbdStateOn(node: LabNode): Promise<DrbdState | undefined> {
+  return parseDrbdStates(await node.run(['drbdsetup', 'events2', '--now'])).find(({ name }) => name === 'xcat');
+}
+
+/** Waits until a node sees its peer in this state. */
+export async function waitPeer(node: LabNode, property: 'connection' | 'disk', value: string): Promise<void> {
+  const isSo = async () => (await drbdStateOn(node))?.peers[0]?.[property] === value;
+  await waitUntil(isSo, 300_000, `on ${node.name}, the ${property} of DRBD's peer is ${value}`);
+}
+
+/** On DRBD 9, configures a resource of some other service, for which this node is a diskless client. DRBD 8.4 has no such clients. */
+export async function addDisklessResource(node: LabNode): Promise<void> {
+  if (!(await node.run(['modinfo', '--field', 'version', 'drbd'])).startsWith('9')) return;
+  const text = `resource other {
+    device minor 9;
+    on ${node.name} { node-id 0; disk none; address ${node.address}:7799; }
+    on store { node-id 1; disk /dev/sdb; meta-disk internal; address 10.88.0.9:7799; }
+  }\n`;
+  await node.writeFile('/etc/drbd.d/other.res', text);
+}
+
 /** Waits until both disks are up to date, and DRBD's ban of the other node is gone. */
 export async function waitReplicated(node: LabNode): Promise<void> {
-  const isReplicated = async () =>
-    (await node.exec(['grep', '-q', 'cs:Connected .* ds:UpToDate/UpToDate', '/proc/drbd'])).code === 0 &&
-    !(await node.run(['cibadmin', '--query', '--scope', 'constraints'])).includes('drbd-fence-by-handler');
+  const isReplicated = async () => {
+    const state = await drbdStateOn(node);
+    if (!state?.peers.some((peer) => isInSync(state, peer))) return false;
+    return !(await node.run(['cibadmin', '--query', '--scope', 'constraints'])).includes('drbd-fence-by-handler');
+  };
   await waitUntil(isReplicated, 240_000, 'both disks are up to date');
 }
 

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { invocations } from '../cluster/replacement';
 import { guestDisks, type LabNode } from '../lab';
-import { blankPair, rejoin, signatures, waitReplicated } from './drbd-pair';
+import { addDisklessResource, blankPair, drbdStateOn, rejoin, signatures, waitReplicated } from './drbd-pair';
 import { prepareWrites, verifyWrites, writeAndCut } from './durability';
 import { assertConfined, slowMonitors } from './support';
 
@@ -14,6 +14,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
   const [first, second] = site.lab.nodes as [LabNode, LabNode];
   const configuration = () => first.run(['cibadmin', '--query', '--scope', 'configuration']);
   let active = first;
+  for (const node of site.lab.nodes) await addDisklessResource(node);
 
   /** Kills the set-up when it reports this step. */
   const killAt = async (node: LabNode, title: string) => {
@@ -94,7 +95,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     t.match(await site.xcat(active, 'nodels'), /^cn2$/m);
     t.notMatch(await configuration(), /drbd|fs-xcat/);
     for (const node of site.lab.nodes) {
-      t.notMatch(await node.readFile('/proc/drbd'), 'cs:', `DRBD is down on ${node.name}`);
+      t.equal(await drbdStateOn(node), undefined, `DRBD is down on ${node.name}`);
       t.equal((await node.exec(['test', '-e', '/etc/drbd.d/xcat.res'])).code, 1);
       t.same(await signatures(node), ['drbd', 'ext4']);
     }

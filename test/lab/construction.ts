@@ -95,7 +95,7 @@ async function makeLayers({ name, profile, xcatTree, xcathaTree, log, signal }: 
 async function makeGuests(layers: readonly string[], plan: Plan): Promise<void> {
   const image = await ensureGuestImage(plan);
   await makeClock(plan.name);
-  const [trees, system] = [layers.slice(0, -1), [image.layer, ...layers.slice(-1)]];
+  const [trees, system] = [layers.slice(0, -1), [...(await guestTreeLayer(plan)), image.layer, ...layers.slice(-1)]];
   await allOf(machineNames(plan), async (name) => {
     const [machine, guest] = [nodeMachine(plan, name), guestOf(plan, name)];
     await makeDisk(machine, plan.nodes.includes(name) ? [...trees, ...system] : system, plan);
@@ -103,6 +103,14 @@ async function makeGuests(layers: readonly string[], plan: Plan): Promise<void> 
     await unmountBelow(machine.root);
     await makeTaps(guest);
   });
+}
+
+/** LAB_GUEST_TREE names files to lay over every guest's system, such as another version of a module or a program. */
+async function guestTreeLayer({ name }: Plan): Promise<string[]> {
+  if (!process.env.LAB_GUEST_TREE) return [];
+  const layer = join(instanceDirectory(name), 'layers', 'guest');
+  await copyTree(process.env.LAB_GUEST_TREE, layer);
+  return [layer];
 }
 
 async function makeDisk(machine: Machine, layers: readonly string[], plan: Plan): Promise<void> {
