@@ -155,7 +155,9 @@ export function conflictProblem(
 ): Finding | undefined {
   const user = others.find(({ disks }) => disks.some((path) => leadsTo(path, disk)));
   if (user) return problem(`--drbd ${given} belongs to the DRBD resource ${user.name}`, 'give another device');
-  const rival = others.find(({ minors, ports }) => minors.includes(minor) || ports.includes(port));
+  const rival = others.find(
+    ({ isElsewhere, minors, ports }) => !isElsewhere && (minors.includes(minor) || ports.includes(port)),
+  );
   if (!rival) return undefined;
   const taken = rival.minors.includes(minor) ? `minor ${minor}` : `port ${port}`;
   return problem(

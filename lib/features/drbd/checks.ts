@@ -16,7 +16,7 @@ import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '..
 import type { Cluster } from '../../site/facts/cluster';
 import type { Replication } from '../../site/facts/replication';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../site/finding';
-import { addClone, handlerFindings } from '../../site/rules/fence-peer';
+import { addClone, forVersion, handlerFindings } from '../../site/rules/fence-peer';
 import { enabledOperations } from '../../site/rules/registration';
 import { copyFinding, replicaNodes, replicationReport, replicationText } from '../../site/rules/replication';
 import { type Check, check, type Facts, registeredCluster, type SiteQuestions } from '../../site/site';
@@ -113,8 +113,8 @@ function fencingFindings(cluster: Cluster, replication: Replication, configurati
   const peers = valueIfKnown(state)?.peers.length ?? 0;
   // With a third node, DRBD 9's quorum does the same job.
   if (!callsFenceHandler(options) && peers > 1 && options.quorum?.some((quorum) => quorum !== 'off')) return [];
-  const major = Number.parseInt(version ?? '8', 10);
-  const policy = change(resource, `set fencing resource-and-stonith in the ${major >= 9 ? 'net' : 'disk'} section`);
+  const section = forVersion(version, (major) => `the ${major >= 9 ? 'net' : 'disk'} section`);
+  const policy = change(resource, `set fencing resource-and-stonith in ${section}`);
   const findings = handlerFindings(cluster, replication, configuration);
   if (policies.includes('dont-care')) {
     const evidence = `${resource} has no fencing policy, so a node with old data can take over`;
@@ -124,7 +124,8 @@ function fencingFindings(cluster: Cluster, replication: Replication, configurati
   }
   const unfences = options['unfence-peer'] || options['after-resync-target']?.some((one) => one.includes('unfence'));
   if (crmHandler && !unfences) {
-    const advice = `set the handler unfence-peer "${fenceHandlers(major)[1]}" on both nodes`;
+    const fitting = forVersion(version, (major) => `"${fenceHandlers(major)[1]}"`);
+    const advice = `set the handler unfence-peer ${fitting} on both nodes`;
     findings.push(warning(`${resource} has no unfence handler, so a fenced copy stays banned`, advice));
   }
   return findings;

@@ -13,7 +13,7 @@ import { listeningPorts } from '../../host/network/ports';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../../host/storage/block-device';
 import type { FreeSpace } from '../../host/storage/directory';
-import { drbdState } from '../../host/storage/drbd';
+import { drbdState, moduleVersion } from '../../host/storage/drbd';
 import { type CrmHandler, crmHandlerOf, fenceHandlers } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
@@ -26,6 +26,7 @@ import { type Finding, problem } from '../../site/finding';
 import type { Journal } from '../../site/journal';
 import type { SetupOptions } from '../../site/options';
 import { Refusal } from '../../site/refusal';
+import { drbdPackages } from '../../site/rules/drbd-packages';
 import { promotionObstacles, waitFinding } from '../../site/rules/fence-peer';
 import type { SetupContext } from '../../steps/step';
 import { localSet } from '../../xcat/records/local-set';
@@ -43,7 +44,7 @@ import {
   sizeProblem,
   withReplacementHost,
 } from './admission';
-import { type ConfiguredResource, configuredResources, missingPrograms, moduleVersion } from './installation';
+import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
 import { deviceUuidOf, readDeviceUuid } from './metadata';
 import { drbdFileSystem } from './options';
 import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
@@ -127,7 +128,7 @@ export async function resolveDrbd(
   const part = drbdPart(stored, candidate);
   const disk = blockDevice(given);
   if (!disk) throw new Refusal([`--drbd ${given} is not a block device on this node: see lsblk`]);
-  const major = await installedMajor(stored?.fstype ?? drbdFileSystem(0, options).type);
+  const major = await installedMajor(stored?.fstype ?? drbdFileSystem(0, options).type, deadline);
   const resources = await configuredResources();
   const others = resources.filter(({ name }) => name !== drbdResource);
   const virtual = [options.ip, ...(options.extraVips ?? []).map((text) => text.split(/[/,]/)[0])];
@@ -210,7 +211,7 @@ export async function examineHandlers(
   const isRegistered = registeredParameters(cib) !== undefined;
   const isConfigured = isRegistered && existsSync(resourceFile);
   if (drbd !== undefined && !isConfigured) {
-    const [program] = fenceHandlers(Number.parseInt((await moduleVersion()) ?? '8', 10));
+    const [program] = fenceHandlers(Number.parseInt((await moduleVersion(deadline)) ?? '8', 10));
     const handler = crmHandlerOf(program);
     return { handlers: handler ? [handler] : [], findings: [handler && waitFinding(cib, handler)] };
   }
@@ -299,12 +300,12 @@ export async function examineDisk(
 }
 
 /** Returns the major version of the kernel module. @throws Refusal if the module or a program is missing. */
-async function installedMajor(fstype: string): Promise<number> {
-  const version = await moduleVersion();
+async function installedMajor(fstype: string, deadline: Deadline): Promise<number> {
+  const version = await moduleVersion(deadline);
   const major = Number.parseInt(version ?? '8', 10);
   refuse(
     version === undefined
-      ? problem('the running kernel has no module drbd', 'install it (drbd-dkms, kmod-drbd9x or linux-modules-extra)')
+      ? problem('the running kernel has no module drbd', `install the package ${drbdPackages().module}`)
       : undefined,
     ...missingPrograms(major, fstype).map(({ program, from }) =>
       problem(`--drbd needs ${program}`, `install the package ${from}`),

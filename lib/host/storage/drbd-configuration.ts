@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { readLocalFile } from '../files/local-file';
 import { isInstalled, runOk } from '../programs/run';
-import { drbdVersion } from './drbd';
+import { moduleVersion } from './drbd';
 
 // How a DRBD resource is configured on this node.
 
@@ -15,7 +15,7 @@ export interface DrbdConfiguration {
   readonly missingHandlers: readonly string[];
   /** Undefined unless the fence-peer handler is one of LINBIT's for Pacemaker, and is installed. */
   readonly crmHandler: CrmHandler | undefined;
-  /** The release of the loaded module. */
+  /** The release of the module, loaded or not. Undefined where the kernel has none. */
   readonly version: string | undefined;
   readonly hostname: string;
 }
@@ -41,6 +41,9 @@ export function fenceHandlers(major: number): readonly [fence: string, unfence: 
   return [`/usr/lib/drbd/crm-fence-peer${suffix}`, `/usr/lib/drbd/crm-unfence-peer${suffix}`];
 }
 
+/** With `usage-count yes`, even `drbdadm dump` reports a new host to LINBIT, unless this variable says that init has started it. */
+export const withoutUsageCount = { INIT_VERSION: 'xcatha' };
+
 /** @throws Failure as runOk. */
 export async function drbdConfiguration(
   resource: string,
@@ -49,7 +52,8 @@ export async function drbdConfiguration(
 ): Promise<DrbdConfiguration> {
   // Only with --dry-run does the dump include what the resource inherits from the common section.
   const args = ['--dry-run', ...(configFile === undefined ? [] : ['--config-file', configFile]), 'dump', resource];
-  const options = parseDrbdOptions((await runOk('drbdadm', args, { deadline, timeoutMs: 15_000 })).stdout);
+  const { stdout } = await runOk('drbdadm', args, { deadline, timeoutMs: 15_000, env: withoutUsageCount });
+  const options = parseDrbdOptions(stdout);
   const programs = ['fence-peer', 'unfence-peer', 'after-resync-target']
     .flatMap((handler) => options[handler] ?? [])
     .flatMap((command) => /^\/[^\s;]+/.exec(command) ?? []);
@@ -57,7 +61,7 @@ export async function drbdConfiguration(
     options,
     missingHandlers: programs.filter((program) => !isInstalled(program)),
     crmHandler: crmHandlerOf(options['fence-peer']?.[0] ?? ''),
-    version: drbdVersion(),
+    version: await moduleVersion(deadline),
     hostname: hostname(),
   };
 }

@@ -8,6 +8,7 @@ import { type Cib, descendants, fencingState, findResource } from '../../pacemak
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { type Finding, isProblem, problem, warning } from '../finding';
+import { drbdPackages } from './drbd-packages';
 import { operationTimeoutMs } from './registration';
 import { drbdGuide } from './replication';
 import { ignoresQuorum } from './survival';
@@ -43,7 +44,8 @@ export function handlerFindings(
   const [command] = options['fence-peer'] ?? [];
   const isNine = version?.startsWith('9') ?? false;
   const quorum = isNine && ignoresQuorum(cib) ? ', which needs two_node or a quorum device' : '';
-  const setHandler = `set the handler fence-peer "${fenceHandlers(isNine ? 9 : 8)[0]}" on both nodes${quorum}`;
+  const fitting = forVersion(version, (major) => `"${fenceHandlers(major)[0]}"`);
+  const setHandler = `set the handler fence-peer ${fitting} on both nodes${quorum}`;
   if (command === undefined)
     return [problem(`${resource} has no fence-peer handler`, clone ? setHandler : addClone(resource))];
   const findings = node === site.node ? hostFindings(node, command, configuration) : [];
@@ -57,6 +59,11 @@ export function handlerFindings(
   }
   const waiting = waitFinding(cib, handler, clone && operationTimeoutMs(cib, clone.primitive, 'promote'));
   return waiting ? [...findings, waiting] : findings;
+}
+
+/** Words an advice for the module's major version, or for both where the kernel has no module. */
+export function forVersion(version: string | undefined, words: (major: number) => string): string {
+  return version === undefined ? `${words(9)} (for DRBD 8.4, ${words(8)})` : words(Number.parseInt(version, 10));
 }
 
 /** The advice for a resource that relies on auto-promote. LINBIT's handler alone would stop its failover. */
@@ -94,7 +101,8 @@ export function waitFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: nu
   const hasTimeStamps = states.some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
   if (readsTimeStamps || !hasTimeStamps || !fencingState(cib).enabled) return undefined;
   const evidence = `${program} cannot read this Pacemaker's node states, and waits ${waitSeconds} s whenever a node is lost`;
-  const upgrade = 'install drbd-utils 9.28 or later on both nodes';
+  // 9.28 has the corrected handler, but until 9.30 a shutdown can take DRBD down before Pacemaker has stopped.
+  const upgrade = `install ${drbdPackages().utilities} 9.31 or later on both nodes`;
   if (promoteTimeoutMs === undefined || promoteTimeoutMs >= waitSeconds * 1000 + promotionMs)
     return warning(`${evidence}, which delays a takeover or suspends writes`, upgrade);
   return problem(

@@ -28,7 +28,7 @@ async function findings(t: Test, storage: object, resources: string, code = '', 
   const configured = { options, crmHandler: crmHandlerOf(command), missingHandlers: [], hostname: 'mn2' };
   const { examineHandlers } = t.mockRequire<typeof Preflight>(`${lib}/features/drbd/preflight`, {
     [`${lib}/host/storage/drbd`]: {
-      drbdVersion: () => '9.2.15',
+      moduleVersion: async () => '9.3.3',
       drbdStates: async () => parseDrbdStates('exists resource name:r0\nexists device name:r0 minor:0'),
     },
     [`${lib}/host/storage/drbd-configuration`]: {

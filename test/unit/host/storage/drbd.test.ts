@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { isInSync, parseDrbdStates } from '../../../../lib/host/storage/drbd';
 import { crmHandlerOf, parseDrbdOptions } from '../../../../lib/host/storage/drbd-configuration';
+import { Deadline } from '../../../../lib/ocf/deadline';
 import { sourceTree } from '../../support';
 
+const lib = '../../../../lib';
 const recorded = (name: string) => readFileSync(join(sourceTree, 'test/unit/host/recorded', `${name}.output`), 'utf8');
 
 test('the recorded states of DRBD 8.4.11 are parsed', async (t) => {
@@ -26,29 +28,47 @@ test('the recorded states of DRBD 8.4.11 are parsed', async (t) => {
   t.same(parseDrbdStates('exists -\n'), []);
 });
 
-// Based on the source of drbdsetup 9; no DRBD 9 was run.
-const nine = `exists resource name:r0 role:Primary suspended:no force-io-failures:no write-ordering:flush may_promote:no promotion_score:10102
-exists connection name:r0 peer-node-id:1 conn-name:mn2.example.org connection:Connected role:Secondary congested:no
-exists connection name:r0 peer-node-id:2 conn-name:witness connection:Connecting role:Unknown congested:no
-exists device name:r0 volume:0 minor:7 backing_dev:/dev/sdb disk:UpToDate client:no quorum:yes size:3000 blocked:no
-exists device name:r0 volume:1 minor:8 backing_dev:/dev/sdc disk:UpToDate client:no quorum:yes size:1000 blocked:no
-exists peer-device name:r0 peer-node-id:1 conn-name:mn2.example.org volume:0 replication:Established peer-disk:UpToDate peer-client:no out-of-sync:0
-exists peer-device name:r0 peer-node-id:1 conn-name:mn2.example.org volume:1 replication:SyncSource peer-disk:Inconsistent peer-client:no done:0.00 out-of-sync:1000
-exists path name:r0 peer-node-id:1 conn-name:mn2.example.org local:ipv4:10.0.0.1:7789 peer:ipv4:10.0.0.2:7789 established:yes
-exists peer-device name:r0 peer-node-id:2 conn-name:witness volume:0 replication:Off peer-disk:DUnknown peer-client:yes out-of-sync:0
-exists resource name:home role:Secondary suspended:no-data,quorum
-exists device name:home volume:0 minor:9 backing_dev:none disk:Diskless client:no quorum:no size:0
-exists -`;
+test('the recorded states of DRBD 9.3.3 are parsed', async (t) => {
+  const alone = { connection: 'Connecting', role: 'Unknown', replication: 'Off', percent: undefined };
+  const cases = {
+    'in-sync': [{ name: 'xcat', role: 'Secondary', minors: [0], peers: [{ name: 'mn1', role: 'Primary' }] }],
+    takeover: [{ role: 'Primary', disk: 'UpToDate', peers: [{ ...alone, name: 'mn1', disk: 'Outdated' }] }],
+    outdated: [{ role: 'Secondary', disk: 'Outdated', peers: [{ ...alone, disk: 'DUnknown' }] }],
+    // These two have both ends of the connection, as two resources of one kernel.
+    'split-brain': [
+      { name: 'tb', role: 'Primary', minors: [11], peers: [{ name: 'other', connection: 'StandAlone' }] },
+      { name: 'ta', role: 'Secondary', minors: [10], peers: [{ name: 'new', connection: 'StandAlone' }] },
+    ],
+    diskless: [
+      { name: 'tb', disk: 'UpToDate', peers: [{ disk: 'Diskless', replication: 'Established', sent: 16 }] },
+      { name: 'ta', disk: 'Diskless', peers: [{ disk: 'UpToDate', replication: 'Established', sent: 0 }] },
+    ],
+  };
+  for (const [name, expected] of Object.entries(cases)) {
+    const states = parseDrbdStates(recorded(`drbd-9-${name}`));
+    t.has(states, expected, name);
+    t.strictSame(
+      states.map((state) => [state.suspended, ...state.peers.map((peer) => isInSync(state, peer))]),
+      expected.map(() => [undefined, name === 'in-sync']),
+    );
+  }
+});
 
-test('DRBD 9 states with several resources, peers and volumes are parsed', async (t) => {
+test('of several volumes the worst one counts, for each peer separately', async (t) => {
+  // No recording has a second volume or a third node, so their lines are copies of recorded ones.
+  const text = recorded('drbd-9-in-sync');
+  const lines = (pattern: RegExp) => text.match(pattern)?.join('') ?? '';
+  const volume = lines(/^exists (peer-)?device .*\n/gm)
+    .replaceAll('volume:0', 'volume:1')
+    .replace('minor:0', 'minor:1')
+    .replace('Established peer-disk:UpToDate', 'SyncSource peer-disk:Inconsistent')
+    .replace('out-of-sync:0', 'out-of-sync:131050');
+  const peer = lines(/^exists (connection|peer-device) .*\n/gm).replaceAll('0 conn-name:mn1', '2 conn-name:mn3');
   const peers = [
-    { name: 'mn2.example.org', disk: 'Inconsistent', replication: 'SyncSource', percent: 75 },
-    { name: 'witness', connection: 'Connecting', disk: 'DUnknown', replication: 'Off' },
+    { name: 'mn1', disk: 'Inconsistent', replication: 'SyncSource', percent: 75 },
+    { name: 'mn3', disk: 'UpToDate', replication: 'Established', percent: undefined },
   ];
-  t.match(parseDrbdStates(nine), [
-    { name: 'r0', disk: 'UpToDate', minors: [7, 8], peers },
-    { name: 'home', disk: 'Diskless', suspended: 'no-data,quorum' },
-  ]);
+  t.has(parseDrbdStates(text + volume + peer), [{ disk: 'UpToDate', minors: [0, 1], peers }]);
 });
 
 test('options are parsed from drbdadm dump of 8.4 and 9, including the common section', async (t) => {
@@ -64,6 +84,20 @@ test('options are parsed from drbdadm dump of 8.4 and 9, including the common se
     });
     t.notOk(options['shared-secret']);
   }
+});
+
+test('the configuration has the version of a module that is not loaded', async (t) => {
+  const version = async (loaded: string | undefined, installed: string) => {
+    const run = async (program: string) => ({ stdout: program === 'modinfo' ? installed : '' });
+    const { drbdConfiguration } = t.mockRequire(`${lib}/host/storage/drbd-configuration`, {
+      [`${lib}/host/programs/run`]: { run, runOk: run },
+      [`${lib}/host/files/local-file`]: { readLocalFile: () => loaded },
+    });
+    return (await drbdConfiguration('r0', undefined, Deadline.in(60_000))).version;
+  };
+  t.equal(await version(undefined, '9.3.3'), '9.3.3');
+  t.equal(await version('version: 8.4.11 (api:1/proto:86-101)', '9.3.3'), '8.4.11');
+  t.equal(await version(undefined, ''), undefined);
 });
 
 test('a fence-peer handler is judged by its code and its arguments', async (t) => {

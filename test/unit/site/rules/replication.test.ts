@@ -226,6 +226,23 @@ test('unsafe settings are found', async (t) => {
     t.same((await answers({ cib })).wrong, []);
 });
 
+test("the advice is for the module's version, and for both if that is unknown", async (t) => {
+  const cases = [
+    [/ fence-peer .*/, /crm-fence-peer\.sh/, /crm-fence-peer\.9\.sh/],
+    [/unfence-peer .*/, /crm-unfence-peer\.sh/, /crm-unfence-peer\.9\.sh/],
+    [/fencing .*/, /disk section/, /net section/],
+  ] as const;
+  for (const [line, ...variants] of cases) {
+    const named = async (version: string | undefined) => {
+      const { result } = await answers({ ...edit(line), configuration: { version } });
+      return variants.map((variant) => variant.test(result('drbd-settings')?.advice ?? ''));
+    };
+    t.same(await named('8.4.11'), [true, false], `${line}`);
+    t.same(await named('9.3.3'), [false, true]);
+    t.same(await named(undefined), [true, true]);
+  }
+});
+
 const property = (name: string, value: string) => (text: string) =>
   text.replace('</cluster_property_set>', `<nvpair id="own" name="${name}" value="${value}"/>$&`);
 const noTwoNode = `nodelist {\n${['mn1', 'mn2'].map((name) => `node {\nname: ${name}\n}\n`).join('')}}\n`;
@@ -269,7 +286,7 @@ test('a fence-peer handler that works, or is never called, does not affect readi
   }
   const slow = await answers({ handler: oldHandler, cib: (text) => stamped(promoteIn('180s')(text)) });
   t.equal(slow.code, 0);
-  t.match(slow.result('drbd-settings'), { state: 'warning', evidence: /delays a takeover/, advice: /9\.28/ });
+  t.match(slow.result('drbd-settings'), { state: 'warning', evidence: /delays a takeover/, advice: /9\.31 or later/ });
   const unused = await answers({ ...ignoring, handler: 'fail_if_no_quorum=true', ...edit(/fencing .*/) });
   t.same([unused.code, unused.wrong], [0, ['drbd-settings']]);
 });

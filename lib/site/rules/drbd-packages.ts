@@ -1,0 +1,19 @@
+import { type OsRelease, osRelease } from '../../host/os-release';
+import { distributionOf } from '../../xcat/distribution';
+
+/** The packages of DRBD's programs and of its kernel module. */
+export interface DrbdPackages {
+  readonly utilities: string;
+  readonly module: string;
+}
+
+/** The names on a distribution, by default this node's. Enterprise Linux has no DRBD of its own: its names are ELRepo's. */
+export function drbdPackages(release: OsRelease = osRelease()): DrbdPackages {
+  const { id, family } = distributionOf(release);
+  if (family === 'redHat' && id !== 'fedora') {
+    const series = Number.parseInt(release.version, 10) === 8 ? 'drbd90' : 'drbd9x';
+    return { utilities: `${series}-utils`, module: `kmod-${series}` };
+  }
+  if (family === 'suse') return { utilities: 'drbd-utils', module: 'drbd-kmp-default' };
+  return { utilities: 'drbd-utils', module: id === 'ubuntu' ? 'linux-modules-extra' : 'drbd-dkms' };
+}
