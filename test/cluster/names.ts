@@ -61,6 +61,7 @@ export const namesOf: Readonly<Record<ProfileName, Names>> = {
   rhel9,
   el9: rhel9,
   ubuntu24: { ...debian12, dhcpd: 'kea-dhcp4-server' },
+  'ubuntu24-isc': debian12,
 };
 
 /** The units of the services of a management node, xcatd first. */

@@ -35,6 +35,36 @@ export const ubuntu24 = {
   },
 } as const satisfies Profile;
 
+/** It has the name of Debian's init script, but runs the daemon in the foreground, as another user and with another PID file. */
+const iscUnit = `[Unit]
+Description=ISC dhcpd, run as on Ubuntu
+Wants=network-online.target
+After=network-online.target
+ConditionPathExists=/etc/dhcp/dhcpd.conf
+
+[Service]
+EnvironmentFile=/etc/default/isc-dhcp-server
+RuntimeDirectory=dhcp-server
+ExecStart=/bin/sh -ec 'cd /var/lib/dhcp; touch dhcpd.leases; \\
+  chgrp dhcpd . dhcpd.leases; chmod g+w . dhcpd.leases; \\
+  exec dhcpd -4 -f -user dhcpd -group dhcpd -pf /run/dhcp-server/dhcpd.pid $INTERFACESv4'
+
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** The same with ISC dhcpd beside Kea. xCAT uses it up to 2.17. */
+export const ubuntu24Isc = {
+  ...ubuntu24,
+  packages: [...ubuntu24.packages, 'isc-dhcp-server'],
+  disabled: [...ubuntu24.disabled, ...words('isc-dhcp-server kea-dhcp4-server kea-dhcp6-server kea-dhcp-ddns-server')],
+  files: {
+    ...ubuntu24.files,
+    '/usr/lib/systemd/system/isc-dhcp-server.service': iscUnit,
+    '/usr/lib/sysusers.d/dhcpd.conf': 'u dhcpd -\n',
+  },
+} as const satisfies Profile;
+
 function ethernet({ card, address, nameServer, domain }: Connection): string {
   return `    ${card}:
       addresses: [${address}]

@@ -2,10 +2,17 @@ import type { Profile } from './profile';
 import { debian12, debian13 } from './profile-debian';
 import { el9 } from './profile-el9';
 import { rhel9 } from './profile-rhel9';
-import { ubuntu24 } from './profile-ubuntu24';
+import { ubuntu24, ubuntu24Isc } from './profile-ubuntu24';
 
 /** The machines that a lab can be made of, by name. */
-export const profiles = { debian12, debian13, rhel9, el9, ubuntu24 } as const satisfies Record<string, Profile>;
+export const profiles = {
+  debian12,
+  debian13,
+  rhel9,
+  el9,
+  ubuntu24,
+  'ubuntu24-isc': ubuntu24Isc,
+} as const satisfies Record<string, Profile>;
 
 /** The name of a profile. */
 export type ProfileName = keyof typeof profiles;

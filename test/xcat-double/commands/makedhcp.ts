@@ -11,6 +11,7 @@ import { readOsRelease } from '../system/os-release';
 import { pause, work } from '../system/pause';
 import { attributeReader, serverAddress } from './boot-attributes';
 import type { Context } from './command';
+import { versionLine } from './lsxcatd';
 import { expandNoderange, InvalidNoderange } from './noderange';
 
 /** The run time of the real command, apart from sending hosts to the server (ms). */
@@ -25,7 +26,9 @@ const PER_HOST = 3;
 export async function makeDhcp(context: Context): Promise<void> {
   const site = await siteValues(context.database);
   const isInstalled = (program: string) => Bun.which(program, { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' }) !== null;
-  const backend = chooseBackend(site.get('dhcpbackend') ?? '', readOsRelease(), isInstalled);
+  // Up to 2.17, xCAT knows only ISC's.
+  const requested = /^Version 2\.1[0-7]\./.test(versionLine()) ? 'isc' : (site.get('dhcpbackend') ?? '');
+  const backend = chooseBackend(requested, readOsRelease(), isInstalled);
   const secret = await sharedSecret(context.database);
   const server = backend === 'kea' ? keaServer(secret) : iscServer(secret);
   if (context.args.includes('-n')) return makeConfiguration(context, site, backend, server);
