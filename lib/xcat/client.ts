@@ -1,10 +1,10 @@
 import { trimSlash } from '../host/files/paths';
 import { listenersAmong } from '../host/network/ports';
-import { findProcesses, isRunnable, parentOf } from '../host/programs/processes';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
 import { rememberStuckChild, sharedStorage, storageLimitMs } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { type Activity, ActivityWatch, forgetBlocked, mainProcesses } from './activity';
 import { attachedSet } from './attached';
 
 const commandLimitMs = 15_000;
@@ -34,77 +34,48 @@ export async function make([command = '', ...args]: readonly string[], deadline:
   if (result.code !== 0) throw new Failure('make-failed', failureText(result));
 }
 
-/** xcatd counts as hung if it neither accepts nor finishes a request for this long: `busy` with other requests, `idle` with only ours. */
+/** xcatd counts as hung if it does no work for this long: `busy` with other requests, `idle` with only ours. */
 const standstillMs = { busy: 30_000, idle: 15_000 };
+/** A single call that keeps the database process for this long is an endless loop, in seconds. */
+const longestDatabaseCall = 3600;
 
-/** How many requests xcatd serves at a time, unless site.xcatmaxconnections says otherwise. */
-const usualCapacity = 64;
-/** The share of its capacity from which xcatd counts as full. Some connections have not sent their request yet. */
-const fullShare = 0.9;
-
-/**
- * Returns how many requests xcatd serves at a time, without sending it one. It reads the setting only when it starts, so its own message,
- * which it logs twice a minute while it is full, comes before the table. Never throws.
- */
-async function capacity(deadline: Deadline): Promise<number> {
-  const args = ['--identifier=xcat', '--since=-60s', '--output=cat', '--no-pager'];
-  const { stdout } = await run('journalctl', args, { deadline, timeoutMs: 3000 });
-  const logged = [...stdout.matchAll(/being throttled.* allowed \((\d+)\)/g)].at(-1)?.[1];
-  if (logged !== undefined) return Number(logged);
-  const rows = await readTableFile('site', deadline).catch(() => []);
-  const set = rows.filter(isEnabled).find(({ key }) => key === 'xcatmaxconnections')?.value;
-  return Math.min(Number(set) || usualCapacity, usualCapacity);
-}
-
-/** The requests that xcatd is processing: each has a process, with this title once it has read the policy from the database. */
-function requestsUnderWay(): number[] {
-  return findProcesses((words) => words.startsWith('xcatd SSL: '));
+/** Whether an observation explains why a request waits. While the database process is blocked, no request can advance without it. */
+function isWorking({ blockedFor, isDatabaseWorking, isServing }: Activity): boolean {
+  return blockedFor === undefined ? isServing : isDatabaseWorking && blockedFor < longestDatabaseCall;
 }
 
 /**
- * Sends a request to xcatd and waits until the deadline. xcatd serves about 64 requests at a time and queues the rest
- * (site.xcatmaxconnections), for half a minute or more while many nodes boot or consoles wait for unreachable BMCs (docs/xcat.md, section
- * 2). That counts as busy. It counts as hung if it has capacity, but neither accepts nor finishes a request.
- * @throws Failure `xcatd-hung`, `xcatd-busy`, `storage-*`.
+ * Sends a request to xcatd, and waits while xcatd works, until the deadline. A request may have to wait for minutes behind others, or behind
+ * a long call of the database (docs/xcat.md, section 2). @throws Failure `xcatd-hung`, `xcatd-busy`, `storage-*`.
  */
 async function ask(command: string, args: readonly string[], deadline: Deadline): Promise<CommandResult> {
   const hung = new AbortController();
-  let served = requestsUnderWay();
-  let progress: number | undefined;
-  const began = performance.now();
-  let slots = usualCapacity;
-  let lookup: Promise<void> | undefined;
-  const isFull = () => served.length >= fullShare * slots;
-  const watch = setInterval(() => {
-    const now = requestsUnderWay();
-    // On an overloaded host, the client itself may still be waiting for a processor.
-    const isClientBusy = findProcesses((words) => words.includes(command)).some(
-      (pid) => parentOf(pid) === process.pid && isRunnable(pid),
-    );
-    if (isClientBusy || now.join() !== served.join()) progress = performance.now();
-    served = now;
-    const limit = served.length > 1 ? standstillMs.busy : standstillMs.idle;
-    const stillMs = performance.now() - (progress ?? began);
-    if (served.length > 1 && stillMs > standstillMs.idle) {
-      lookup ??= capacity(deadline.within(standstillMs.busy - standstillMs.idle)).then((found) => {
-        slots = found;
-      });
-    }
-    if (!isFull() && stillMs > limit) hung.abort();
+  const watch = new ActivityWatch(command);
+  let lastWork: Activity | undefined;
+  let stillSince = performance.now();
+  const timer = setInterval(() => {
+    const activity = watch.sample();
+    if (isWorking(activity)) [lastWork, stillSince] = [activity, performance.now()];
+    if (performance.now() - stillSince > standstillMs[activity.requests > 1 ? 'busy' : 'idle']) hung.abort();
   }, 1000);
   try {
-    const limits = { deadline, timeoutMs: deadline.remaining(), stop: hung.signal };
-    const answer = await xcat(command, args, limits);
-    if (!answer.timedOut && !hung.signal.aborted) return answer;
+    const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop: hung.signal });
+    if (!answer.timedOut && !hung.signal.aborted) {
+      if (answer.code === 0) forgetBlocked();
+      return answer;
+    }
   } finally {
-    clearInterval(watch);
-    await lookup;
+    clearInterval(timer);
+    watch.end();
   }
-  if ((progress === undefined && !isFull()) || hung.signal.aborted) {
+  if (!lastWork || hung.signal.aborted) {
     throw new Failure('xcatd-hung', 'xcatd does not answer a request: it hangs (its main process, or its database)');
   }
-  const text = `xcatd is busy with ${served.length} requests, and did not answer a request in time`;
-  throw new Failure('xcatd-busy', `${text}; are consoles waiting for unreachable BMCs?`);
+  const [work, guess] =
+    lastWork.blockedFor === undefined
+      ? [`${lastWork.requests} requests`, 'are consoles waiting for unreachable BMCs?']
+      : ['its database', 'is a large table being dumped or pruned?'];
+  throw new Failure('xcatd-busy', `xcatd is busy with ${work}, and did not answer a request in time; ${guess}`);
 }
 
 /** Exit codes of xCAT's clients (docs/xcat.md, section 2): they are errno values of the connection. */
@@ -114,6 +85,9 @@ function requestFailure(answer: CommandResult): Failure {
     case 1:
       if (/client certificates/.test(answer.stdout)) {
         return certificates("xcatd does not know root: root's client certificate in /root/.xcat is missing");
+      }
+      if (/ended prematurely/.test(answer.stderr)) {
+        return new Failure('xcatd-silent', "xcatd closes the connection, as it does if it rejects root's certificate");
       }
       return new Failure(
         'xcatd-denies',
@@ -127,7 +101,7 @@ function requestFailure(answer: CommandResult): Failure {
       return new Failure('xcatd-silent', 'xcatd does not answer a request: no process listens on its port');
     case 255:
       return certificates(
-        'the certificates of xcatd (/etc/xcat) and of root (/root/.xcat) are signed by different authorities',
+        'the certificates in /etc/xcat and /root/.xcat are out of date, or signed by different authorities',
       );
     default:
       return new Failure('xcatd-silent', `xcatd does not answer a request: ${failureText(answer)}`);
@@ -287,7 +261,6 @@ export async function serviceNodes(deadline: Deadline): Promise<string[]> {
 
 /** The environment with which xCAT's clients reach the xcatd of this node. Its port is taken from /proc: only xcatd can read the table. */
 export function clientEnvironment(): Record<string, string> {
-  const main = findProcesses((words) => words.startsWith('xcatd: SSL listener'));
-  const ports = listenersAmong(main).flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : []));
+  const ports = listenersAmong(mainProcesses()).flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : []));
   return ports.length === 0 || ports.includes(defaultXcatdPort) ? {} : { XCATHOST: `localhost:${ports[0]}` };
 }

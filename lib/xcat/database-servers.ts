@@ -17,6 +17,8 @@ interface DatabaseServer {
   /** Its other names, in lower case, as used in cfgloc or by users. */
   readonly aliases: readonly string[];
   readonly port: number;
+  /** The names of its processes. */
+  readonly programs: readonly string[];
   /** The paths for each distribution family. On an unknown one they are detected. */
   readonly places: Readonly<Record<Exclude<DistributionFamily, 'unknown'>, ServerPaths>> & {
     readonly unknown: () => ServerPaths;
@@ -52,6 +54,7 @@ export const databaseServers = {
     title: 'PostgreSQL',
     aliases: ['pg', 'pgsql', 'postgres'],
     port: 5432,
+    programs: ['postgres', 'postmaster'],
     places: {
       debian: clusters,
       redHat: singlePostgresql,
@@ -63,6 +66,7 @@ export const databaseServers = {
     title: 'MariaDB',
     aliases: ['mysql'],
     port: 3306,
+    programs: ['mariadbd', 'mysqld'],
     places: { debian: mariadbWithConfig, redHat: mariadbDataOnly, suse: mariadbDataOnly, unknown: findMariadb },
   },
 } as const satisfies Readonly<Record<string, DatabaseServer>>;

@@ -35,6 +35,26 @@ export async function probeSocket(
   });
 }
 
+/** Connects to a Unix socket, sends nothing, and waits until the server closes the connection. False if it fails, or on `stop`. */
+export async function closesConnection(path: string, stop: AbortSignal): Promise<boolean> {
+  const { connect } = await import('node:net');
+  if (stop.aborted) return false;
+  return new Promise((resolve) => {
+    const socket = connect({ path, allowHalfOpen: true }, () => socket.end());
+    const end = (isClosed: boolean) => {
+      stop.removeEventListener('abort', giveUp);
+      socket.destroy();
+      resolve(isClosed);
+    };
+    const giveUp = () => end(false);
+    stop.addEventListener('abort', giveUp);
+    socket.once('end', () => end(true));
+    // EAGAIN: its queue is full, so it is not accepting connections.
+    socket.once('error', (error) => errnoOf(error) === 'EAGAIN' || giveUp());
+    socket.resume();
+  });
+}
+
 /** The status with which the web server at an address answers for a path; undefined when it does not answer. */
 export async function askWebServer(
   address: string,

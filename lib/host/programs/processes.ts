@@ -42,6 +42,17 @@ export function isRunnable(pid: number): boolean {
   return statFields(pid)?.[0] === 'R';
 }
 
+/** A number that grows whenever a process computes, reads or writes: the sum of its processor time and its counters of I/O. */
+export function workDone(pid: number): number {
+  const counters = [...(statFields(pid)?.slice(11, 13) ?? []), ...(textOf(`${pid}/io`).match(/\d+/g) ?? [])];
+  return counters.reduce((sum, counter) => sum + Number(counter), 0);
+}
+
+/** How often the main thread of a process has gone to sleep. */
+export function sleepCount(pid: number): number {
+  return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(textOf(`${pid}/status`))?.[1] ?? 0);
+}
+
 /** PF_EXITING of the kernel's linux/sched.h, as /proc/PID/stat shows it: the thread will never run its program again. */
 const exiting = 0x4;
 
@@ -57,6 +68,11 @@ export function hasEnded(pid: number): boolean {
 export function parentOf(pid: number): number | undefined {
   const parent = statFields(pid)?.[1];
   return parent === undefined ? undefined : Number(parent);
+}
+
+/** Leaves out the processes whose parent is in the list too. */
+export function withoutChildren(pids: readonly number[]): number[] {
+  return pids.filter((pid) => !pids.includes(parentOf(pid) ?? 0));
 }
 
 /** The fields of /proc/PID/stat (or PID/task/TID) behind the program's name (proc(5)): state, parent, ... */

@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../../host/clock';
 import { jsonValue, withFields } from '../../host/files/json';
-import { commandLine, findProcesses, parentOf, processStartTime } from '../../host/programs/processes';
+import { commandLine, findProcesses, processStartTime, withoutChildren } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
@@ -26,8 +26,7 @@ export function runningRequests(): XcatdRequests {
   const pids = findProcesses((words) => words.startsWith(prefix) && !harmless.test(words));
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
   // The plugins of a request run in child processes with the same title.
-  const requests = pids
-    .filter((pid) => !pids.includes(parentOf(pid) ?? 0))
+  const requests = withoutChildren(pids)
     .map((pid) => ({
       pid,
       title: commandLine(pid).slice(prefix.length, prefix.length + titleLength),

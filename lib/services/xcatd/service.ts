@@ -7,6 +7,7 @@ import {
   parentOf,
   processStartTime,
   programName,
+  withoutChildren,
 } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Failure } from '../../ocf/failure';
@@ -129,7 +130,9 @@ const startupCommands = /^(\S*perl )?(\S*\/)?((xcatconfig|restartxcatd)( |$)|xca
 export function xcatdIsStarting(at: number): boolean {
   const since = Math.min(at, uptimeSeconds()) - startupSeconds;
   const isNew = (pid: number) => (processStartTime(pid) ?? 0) > since;
-  return findProcesses((words) => startupCommands.test(words)).length > 0 || findProcesses(isMain).some(isNew);
+  // The process of each connection has the main one's title until its handshake is complete.
+  const main = withoutChildren(findProcesses(isMain));
+  return main.some(isNew) || findProcesses((words) => startupCommands.test(words)).length > 0;
 }
 
 function isMain(words: string): boolean {

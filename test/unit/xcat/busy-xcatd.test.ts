@@ -1,15 +1,33 @@
 import { type Test, test } from 'tap';
+import * as processes from '../../../lib/host/programs/processes';
 import type { RunOptions } from '../../../lib/host/programs/run';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { fakeClock } from '../fake-clock';
 
-/** Returns the exit reason of a request that xcatd does not answer, while it works on eleven others. */
-async function unanswered(t: Test, { site = '', journal = '', isClientRunnable = false }): Promise<string> {
-  fakeClock(t);
-  const deadline = Deadline.in(55_000);
+const [main, worker, server, client] = [1, 2, 3, 4];
+
+/** An xcatd that answers no request. Each function of `world` gets the seconds since the test began. */
+function silentXcatd(t: Test, changes = {}) {
+  const world = {
+    requests: (_second: number) => [...Array(11).keys()].map((index) => 100 + index),
+    isPolling: false,
+    isBlocked: (_second: number) => false,
+    work: (_pid: number, _second: number) => 0,
+    runnable: 0,
+    ...changes,
+  };
+  const state = new Map();
+  const clock = fakeClock(t);
+  const second = () => clock.now() / 1000;
   const timers = t.capture(globalThis, 'setInterval');
-  const run = async (program: string, _args: readonly string[], { stop }: RunOptions) => {
-    if (program !== 'lsxcatd') return { code: 0, stdout: program === 'tabdump' ? `#key,value\n${site}` : journal };
+  const titles = () => [
+    [main, 'xcatd: SSL listener'],
+    [worker, 'xcatd: DB Access'],
+    [client, 'lsxcatd -d'],
+    ...world.requests(second()).map((pid) => [pid, 'xcatd SSL: rpower to cn1 for root@localhost']),
+  ];
+  const run = async (program: string, _args: readonly string[], { stop, deadline }: RunOptions) => {
+    if (program !== 'lsxcatd') return { code: 0, stdout: '' };
     const tick = timers()[0]?.args[0] as () => void;
     while (!deadline.passed() && !stop?.aborted) {
       await deadline.sleep(1000);
@@ -20,24 +38,79 @@ async function unanswered(t: Test, { site = '', journal = '', isClientRunnable =
   };
   const { databaseInUse } = t.mockRequire('../../../lib/xcat/client', {
     '../../../lib/host/programs/run': { run },
+    '../../../lib/host/run-state': {
+      recall: (name) => state.get(name),
+      remember: (name, value) => state.set(name, value),
+      forget: (name) => state.delete(name),
+    },
+    '../../../lib/host/clock': { uptimeSeconds: second },
     '../../../lib/xcat/attached': { attachedSet: () => undefined },
-    '../../../lib/host/network/ports': { listenersAmong: () => [] },
+    '../../../lib/host/network/ports': { listenersAmong: () => [], unixListenerOf: () => '/run/xcat/dbworker.sock.1' },
+    '../../../lib/host/network/service-requests': {
+      closesConnection: () => new Promise((resolve) => world.isBlocked(second()) || resolve(true)),
+    },
     '../../../lib/host/programs/processes': {
-      findProcesses: () => [...Array(11).keys()],
-      parentOf: () => process.pid,
-      isRunnable: () => isClientRunnable,
+      ...processes,
+      findProcesses: (matches) => titles().flatMap(([pid, title]) => (matches(title) ? [pid] : [])),
+      allProcesses: () => [main, worker, server],
+      withoutChildren: (pids) => pids,
+      programName: (pid) => (pid === server ? 'postgres' : 'perl'),
+      parentOf: (pid) => (pid === client ? process.pid : main),
+      isRunnable: (pid) => pid === world.runnable,
+      sleepCount: () => (world.isPolling ? 10 * second() : second()),
+      workDone: (pid) => world.work(pid, second()),
     },
   });
-  return databaseInUse(deadline).catch(({ id }: { id: string }) => id);
+  const wait = (seconds: number) => Deadline.in(seconds * 1000).sleep(seconds * 1000);
+  const ask = () => databaseInUse(Deadline.in(55_000)).catch(({ id }: { id: string }) => id);
+  /** Asks as the deep monitor does, and returns the minute in which xcatd counts as hung. */
+  const hungAt = async (minutes: number) => {
+    for (; second() < minutes * 60; await wait(60)) if ((await ask()) === 'xcatd-hung') return second() / 60;
+    return undefined;
+  };
+  return { ask, hungAt, wait };
 }
+
+const blocked = { isBlocked: () => true };
+const full = { requests: () => [...Array(65).keys()].map((index) => 100 + index), isPolling: true };
+const working = (who: number) => ({ work: (pid: number, second: number) => (pid === who ? second : 0) });
 
 for (const [condition, world, id] of [
   ['it has free slots', {}, 'xcatd-hung'],
-  ['site.xcatmaxconnections is reached', { site: 'xcatmaxconnections,10' }, 'xcatd-busy'],
-  ['it logs a lower limit than the table has by now', { journal: 'being throttled ... allowed (10)' }, 'xcatd-busy'],
-  ['the client is waiting for a processor', { isClientRunnable: true }, 'xcatd-busy'],
+  ['all slots are taken', full, 'xcatd-busy'],
+  ['the few slots of site.xcatmaxconnections are taken', { isPolling: true }, 'xcatd-busy'],
+  ['all slots are taken, and its main process is stuck', { ...full, isPolling: false }, 'xcatd-hung'],
+  ['all slots are taken, and its database process is stuck', { ...full, ...blocked }, 'xcatd-hung'],
+  ['other requests come and go', { requests: (second) => [100, 101 + Math.floor(second / 14)] }, 'xcatd-busy'],
+  ['requests end, but its database process is stuck', { ...blocked, requests: (now) => [100 + now] }, 'xcatd-hung'],
+  ['the client is waiting for a processor', { runnable: client }, 'xcatd-busy'],
+  ['its database process is computing', { ...blocked, ...working(worker) }, 'xcatd-busy'],
+  ['its database process is waiting for a processor', { ...blocked, runnable: worker }, 'xcatd-busy'],
+  ['its database process waits for a server that is computing', { ...blocked, ...working(server) }, 'xcatd-busy'],
+  ['the database server only wakes up now and then', { ...blocked, work: (_pid, now) => now >> 2 }, 'xcatd-hung'],
+  ['the database server is computing for somebody else', working(server), 'xcatd-hung'],
 ] as const) {
   test(`an xcatd that does not answer is ${id} if ${condition}`, async (t) => {
-    t.equal(await unanswered(t, world), id);
+    t.equal(await silentXcatd(t, world).ask(), id);
   });
 }
+
+test('a database process that computes without responding is hung after an hour', async (t) => {
+  t.equal(Math.round((await silentXcatd(t, { ...blocked, ...working(worker) }).hungAt(70)) / 5) * 5, 60);
+});
+
+test('the hour begins anew whenever the database process responds', async (t) => {
+  const isBlocked = (second: number) => second < 2000 || second > 2200;
+  t.equal(await silentXcatd(t, { ...full, ...working(worker), isBlocked }).hungAt(70), undefined);
+});
+
+test('a time without monitors does not count towards the hour', async (t) => {
+  const { ask, wait } = silentXcatd(t, { ...blocked, ...working(worker) });
+  await ask();
+  await wait(7200);
+  t.equal(await ask(), 'xcatd-busy');
+});
+
+test('requests that wait for slow nodes are left alone for more than an hour', async (t) => {
+  t.equal(await silentXcatd(t, full).hungAt(70), undefined);
+});
