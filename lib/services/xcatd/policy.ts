@@ -1,33 +1,30 @@
-import { wordsOf } from '../../ocf/parameters';
-import { isEnabled, type Row } from '../../xcat/client';
+import { attempt } from '../../ocf/failure';
+import { isEnabled, isSet, type Row } from '../../xcat/client';
 
-/** The commands with which starts and monitors query xcatd. */
-const queries = ['lsxcatd', 'tabdump'];
+/** The commands with which starts and monitors query xcatd, and their arguments. */
+const queries = { lsxcatd: '-d', tabdump: 'site' };
 
 /**
- * Returns what in the policy table explains that xcatd denies root's queries, and how to repair it. Undefined if the table allows them
- * without any condition. xcatd applies the first rule that matches.
+ * Returns what in the policy table explains that xcatd denies root's queries from `host`, and how to repair it. Undefined if the table
+ * allows them. xcatd applies the first rule that matches (docs/xcat.md, section 2).
  */
-export function policyObstacle(rows: readonly Row[]): string | undefined {
-  const covers = (list: string | undefined, word: string) => isAny(list) || wordsOf(list ?? '').includes(word);
+export function policyObstacle(rows: readonly Row[], host = 'localhost'): string | undefined {
   const rules = rows
-    .filter((row) => isEnabled(row) && covers(row.name, 'root'))
-    .sort((one, other) => Number(one.priority) - Number(other.priority))
-    .filter((row) => !allows(row) || [row.host, row.noderange, row.parameters].every(isAny));
+    .filter((row) => isEnabled(row) && isAny(row.noderange))
+    .filter((row) => (isAny(row.name) || row.name === 'root') && (isAny(row.host) || row.host === host))
+    .sort((one, other) => Number(one.priority) - Number(other.priority));
   const repair = 'XCATBYPASS=1 chtab';
-  for (const command of queries) {
-    const rule = rules.find(({ commands }) => covers(commands, command));
+  for (const [command, args] of Object.entries(queries)) {
+    const rule = rules
+      .filter(({ commands = '' }) => isAny(commands) || commands.split(',').includes(command))
+      .find(({ parameters = '' }) => isAny(parameters) || attempt(() => new RegExp(parameters).test(args)));
     if (!rule) return `no rule of xCAT's policy table lets root run ${command}; add one with ${repair}`;
-    if (!allows(rule))
+    if (!/allow|accept|trusted/i.test(rule.rule ?? ''))
       return `rule ${rule.priority} of xCAT's policy table denies root's requests; correct it with ${repair}`;
   }
   return undefined;
 }
 
-function allows({ rule = '' }: Row): boolean {
-  return /allow|accept|trusted/i.test(rule);
-}
-
 function isAny(value = ''): boolean {
-  return value === '' || value === '*';
+  return !isSet(value) || value === '*';
 }

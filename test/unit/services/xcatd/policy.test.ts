@@ -15,3 +15,21 @@ test('an earlier denial, a misspelt rule and a missing rule are named', async (t
   t.match(policyObstacle([{ priority: '4', commands: 'lsxcatd', rule: 'allow' }]), /^no rule .* run tabdump/);
   t.match(policyObstacle([{ ...root, host: 'elsewhere' }]), /^no rule /);
 });
+
+test('a rule counts only if it matches the host and the arguments of the queries', async (t) => {
+  const withDenial = (condition, host?) =>
+    policyObstacle([{ priority: '0.5', rule: 'deny', ...condition }, root], host);
+  const others = [
+    { name: '*', host: 'login01' },
+    { host: 'localhost,login01' },
+    { name: 'alice,root' },
+    { noderange: 'compute' },
+    { commands: 'tabdump', parameters: 'passwd' },
+    { parameters: '(' },
+  ];
+  for (const condition of others) t.equal(withDenial(condition), undefined, JSON.stringify(condition));
+  for (const condition of [{ host: 'localhost' }, { host: '*' }, { commands: 'rpower,tabdump', parameters: '^s' }])
+    t.match(withDenial(condition), /^rule 0\.5 /, JSON.stringify(condition));
+  t.match(withDenial({ host: 'mn1' }, 'mn1'), /^rule 0\.5 /);
+  t.equal(policyObstacle([{ ...root, host: 'localhost' }]), undefined);
+});
