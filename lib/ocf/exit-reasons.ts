@@ -127,6 +127,7 @@ const table = {
   'zone-rejected': { ...degraded, cause: 'shared data' },
   'policy-denies': { ...degraded, cause: 'shared data' },
   'certificate-missing': { ...degraded, cause: 'shared data' },
+  'certificate-expired': { ...degraded, cause: 'shared data' },
   'fails-everywhere': { ...degraded, cause: 'shared data' },
   'site-changed': degraded,
   'service-stopped': degraded,

@@ -23,6 +23,7 @@ import { runningDhcp } from '../services/dhcp/configuration';
 import { activePlacement } from '../services/dhcp/placement';
 import { sshState } from '../services/ssh';
 import { attachedSet } from '../xcat/attached';
+import { certificateFacts } from '../xcat/certificates';
 import { cfglocFile, parseCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable, siteOf } from '../xcat/client';
 import { serverPathsOf } from '../xcat/database-servers';
@@ -63,7 +64,7 @@ import {
   withFiles,
 } from './facts/unshared-paths';
 import { versionsHere } from './facts/versions';
-import { certificateFacts, cfglocText, misansweredAddresses, requireXcatd, tableFacts } from './facts/xcat';
+import { cfglocText, misansweredAddresses, requireXcatd, tableFacts } from './facts/xcat';
 import type { Finding } from './finding';
 import { Journal, lockFile } from './journal';
 import { databaseContext } from './local-services';

@@ -1,5 +1,5 @@
+import type { CertificateFacts } from '../../xcat/certificates';
 import { NotApplicable, valueOrSkip } from '../fact';
-import type { CertificateFacts } from '../facts/xcat';
 import { type Finding, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, type Facts, settingsOrSkip } from '../site';
 
@@ -29,6 +29,11 @@ export const certificateChecks: readonly Check[] = [
   }),
   check('certificates-expiry', 'no certificate expires soon', (facts) => {
     const all = valueOrSkip(facts.certificates);
+    const early = all.filter(({ begins }) => begins > facts.now);
+    if (early.length > 0) {
+      const days = early.map(({ file, begins }) => `${file} before ${begins.toISOString().slice(0, 10)}`);
+      return problem(`not valid: ${days.join(', ')}`, `correct the clock, or regenerate them: ${regenerate}`);
+    }
     const left = (one: CertificateFacts) => (one.expires.getTime() - facts.now.getTime()) / dayMs;
     const soon = all.filter((one) => left(one) < earlyDays);
     const dayOf = (one: CertificateFacts) => `${one.file} on ${one.expires.toISOString().slice(0, 10)}`;
