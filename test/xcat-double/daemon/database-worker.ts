@@ -35,9 +35,12 @@ export async function runDatabaseWorker(): Promise<void> {
   rmSync(path, { force: true });
   const database = openDatabase();
   await database.holdAll();
-  const server = createServer((socket) => serve(socket, database));
+  const server = createServer({ allowHalfOpen: true }, (socket) => serve(socket, database));
   server.listen({ path }, reportReady);
 }
+
+/** The real worker does one thing at a time, so even a client that asks nothing waits for the calls before it. */
+let queue: Promise<unknown> = Promise.resolve();
 
 function serve(socket: Socket, database: Database): void {
   let text = '';
@@ -46,8 +49,12 @@ function serve(socket: Socket, database: Database): void {
   socket.on('data', (chunk: string) => {
     text += chunk;
     if (!text.endsWith('\n')) return;
-    void answer(JSON.parse(text), database).then((reply) => socket.end(`${JSON.stringify(reply)}\n`));
+    const question = JSON.parse(text);
     text = '';
+    queue = queue.then(() => answer(question, database)).then((reply) => socket.end(`${JSON.stringify(reply)}\n`));
+  });
+  socket.on('end', () => {
+    queue = queue.then(() => socket.destroy());
   });
 }
 

@@ -1,4 +1,4 @@
-import type { ChildProcess } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -9,12 +9,17 @@ import type { Caller } from '../protocol/policy';
 import { resolveHost } from './caller-host';
 import { startUnderTitle } from './child';
 import { answer } from './request-process';
-import { REQUEST_TITLE } from './titles';
+import { REQUEST_TITLE, titles } from './titles';
 
 /** The timeout of a client's handshake (ms). */
 const HANDSHAKE_LIMIT = 10_000;
 /** The interval between warnings about waiting clients (ms). */
 const WARNING_INTERVAL = 30_000;
+
+/** While clients wait, the real daemon looks for a free slot at this interval (ms). */
+const POLL_INTERVAL = 100;
+/** How long the process of a failed handshake takes to end (ms). */
+const LINGERING = 1000;
 
 /** The most frequent requests get no process of their own: starting a program costs much more than the real daemon's fork. */
 const answeredHere: ReadonlySet<string> = new Set(['lsxcatd', 'tabdump']);
@@ -27,6 +32,7 @@ export class Requests {
   readonly #waiting: Socket[] = [];
   #running = 0;
   #warned = Number.NEGATIVE_INFINITY;
+  #poll: NodeJS.Timeout | undefined;
   #whenDone: (() => void) | undefined;
 
   constructor(private readonly limit: number) {}
@@ -53,7 +59,10 @@ export class Requests {
       if (socket === undefined) return;
       void this.#serve(socket);
     }
-    if (this.#waiting.length > 0) this.#warn();
+    if (this.#waiting.length === 0) return;
+    this.#warn();
+    clearTimeout(this.#poll);
+    this.#poll = setTimeout(() => this.#serveWaiting(), POLL_INTERVAL);
   }
 
   #warn(): void {
@@ -79,15 +88,19 @@ async function converse(socket: Socket): Promise<void> {
     isServer: true,
     requestCert: true,
     rejectUnauthorized: false,
-    key: readCertificate('server-key.pem'),
-    cert: readCertificate('server-cert.pem'),
+    key: readCertificate('server-cred.pem'),
+    cert: readCertificate('server-cred.pem'),
     ca: readCertificate('ca.pem'),
   });
   const text = await readRequest(client);
-  if (text === undefined) return;
+  if (text === undefined) return lingerAsListener();
   const name = client.getPeerCertificate()?.subject?.CN;
-  // A client without a certificate is anonymous. A certificate from another CA is refused.
-  if (name !== undefined && !client.authorized) return void client.destroy();
+  // A client without a certificate is anonymous. A certificate from another CA, or outside its dates, is refused.
+  if (name !== undefined && !client.authorized) {
+    // With TLS 1.3 the client takes the handshake for complete, and reports an answer that has ended early.
+    client.end('\n');
+    return lingerAsListener();
+  }
   const request = decodeRequest(text);
   const caller = { name: name?.toString(), host: resolveHost(socket.remoteAddress ?? '') };
   client.on('end', () => client.destroy());
@@ -103,6 +116,13 @@ async function converse(socket: Socket): Promise<void> {
     if (more.includes(ABORT)) endGroup(child);
   });
   await once(child, 'exit');
+}
+
+/** The real daemon forks for each connection, and the child has its parent's title until the handshake is complete. */
+function lingerAsListener(): void {
+  const child = spawn('cat', [], { argv0: titles.main, stdio: ['pipe', 'ignore', 'ignore'] });
+  child.on('error', () => {});
+  setTimeout(() => child.kill(), LINGERING);
 }
 
 /** The text of a client's request; undefined when the client goes away, or says nothing, before it is complete. */
