@@ -6,6 +6,7 @@ import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
 import { actionBudget, readEnvironment, runAction } from './lib/ocf/dispatch';
 import { messageOf } from './lib/ocf/failure';
+import { maskKeys } from './lib/ocf/mask-keys';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { ReturnCode } from './lib/ocf/return-codes';
 import { deferDegraded, withdrawDegraded } from './lib/pacemaker/deferred-degraded';
@@ -67,8 +68,8 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
     uid: process.getuid?.() ?? 0,
     stdout: (text) => write(1, text),
     stderr: (text) => {
-      if (text.startsWith(exitReasonPrefix)) reason = text.slice(exitReasonPrefix.length).trim();
-      write(2, text);
+      if (text.startsWith(exitReasonPrefix)) reason = maskKeys(text.slice(exitReasonPrefix.length)).trim();
+      writeError(text);
     },
   });
   const isAnswer = (action === 'monitor' && interval > 0) || (action === 'stop' && code === ReturnCode.success);
@@ -96,7 +97,7 @@ async function runFencing(args: readonly string[]): Promise<number> {
     env: process.env,
     stdin: () => readFileSync(0, 'utf8'),
     stdout: (text) => write(1, text),
-    stderr: (text) => write(2, text),
+    stderr: writeError,
   });
 }
 
@@ -106,6 +107,10 @@ function calledAs(): [name: string, args: string[]] {
   const script = process.argv[1] ?? '';
   setSelfCommand(compiled ? [process.execPath] : [process.execPath, realpathSync(script)]);
   return [basename(compiled ? process.argv0 : script), process.argv.slice(2)];
+}
+
+function writeError(text: string): void {
+  write(2, maskKeys(text));
 }
 
 function write(descriptor: number, text: string): void {
@@ -119,7 +124,7 @@ function write(descriptor: number, text: string): void {
 main().then(
   (code) => process.exit(code),
   (error: unknown) => {
-    write(2, `xcatha: ${messageOf(error)}\n`);
+    writeError(`xcatha: ${messageOf(error)}\n`);
     process.exit(1);
   },
 );

@@ -5,6 +5,7 @@ import { backUp } from '../backup/backup';
 import { leftOutLines } from '../backup/left-out';
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
+import { maskKeys } from '../ocf/mask-keys';
 import { type OptionTexts, optionTable } from '../site/options';
 import { Refusal } from '../site/refusal';
 import { addSubcommand } from './command';
@@ -64,7 +65,7 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
 }
 
 function tell(text: string): void {
-  process.stderr.write(`xcatha-setup: ${text}\n`);
+  process.stderr.write(`xcatha-setup: ${maskKeys(text)}\n`);
 }
 
 function reportError(error: unknown): void {

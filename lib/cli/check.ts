@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
 import { localClusterShell, remedyLines, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
+import { maskKeys } from '../ocf/mask-keys';
 import { valueIfKnown } from '../site/fact';
 import { type Finding, type Severity, severities } from '../site/finding';
 import { addReadOnlyCommand } from './command';
@@ -21,7 +22,8 @@ export function addCheckCommand(program: Command): void {
     const results = inspect(facts);
     const terminal = standardTerminal(process.stdout, process.env);
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
-    print(json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown));
+    const text = json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown);
+    print(maskKeys(text));
     return exitCodeOf(results.map(({ severity }) => severity));
   });
 }

@@ -1,5 +1,6 @@
 import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
+import { maskKeys } from '../ocf/mask-keys';
 import { release } from '../release';
 import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../site/options';
 import { guardValues, subcommandFirst } from './arguments';
@@ -102,7 +103,7 @@ async function asRoot(name: string, work: () => Promise<number>): Promise<number
     }
     return await work();
   } catch (error) {
-    process.stderr.write(`xcatha-setup: ${messageOf(error)}\n`);
+    process.stderr.write(`xcatha-setup: ${maskKeys(messageOf(error))}\n`);
     return exitNotChecked;
   }
 }

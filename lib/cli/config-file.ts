@@ -2,6 +2,7 @@ import { type Stats, statSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { decodeText, isGarbled, readSmallFile, textLines } from '../host/files/text-file';
 import { messageOf } from '../ocf/failure';
+import { maskKeys } from '../ocf/mask-keys';
 import { Refusal } from '../site/refusal';
 import { allOptions, mayRepeat, warn } from './arguments';
 
@@ -56,7 +57,7 @@ export function addConfigFile(program: Command): (problem: string) => string {
       const more = problems.length > shownProblems ? [`${file}: ${problems.length - shownProblems} more problems`] : [];
       const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
       // Each command has its own exit code for wrong options.
-      action.configureOutput({ outputError: (_text, write) => write(lines.join('')) });
+      action.configureOutput({ outputError: (_text, write) => write(maskKeys(lines.join(''))) });
       action.error('the configuration file cannot be used');
     }
   });

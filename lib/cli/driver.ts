@@ -1,4 +1,5 @@
 import { staticHostname } from '../host/names/static-hostname';
+import { maskKeys } from '../ocf/mask-keys';
 import { withExclusiveLock } from '../setup/setup';
 import type { Options } from '../site/options';
 import { Interrupted, Refusal } from '../site/refusal';
@@ -78,7 +79,7 @@ export class Driver {
     const error = await command(driver).then(() => undefined, report);
     await session.close();
     try {
-      print(driver.result(error));
+      print(maskKeys(driver.result(error)));
     } catch (unwritten) {
       report(unwritten);
       await session.close();

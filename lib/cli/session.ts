@@ -2,6 +2,7 @@ import { isatty } from 'node:tty';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { openSyslog } from '../host/syslog';
 import { type Log, noLog } from '../ocf/log';
+import { maskKeys } from '../ocf/mask-keys';
 import { OutputQueue } from './output-queue';
 import { eraseLine, standardTerminal, type Terminal } from './terminal';
 
@@ -27,8 +28,14 @@ export class Session {
     process.on('SIGHUP', () => this.hangup.abort());
     process.chdir('/');
     useSeparateProcessGroups();
-    this.stdout = { ...standardTerminal(process.stdout, process.env), write: (text) => this.output.add(1, text) };
-    this.stderr = { ...standardTerminal(process.stderr, process.env), write: (text) => this.output.add(2, text) };
+    this.stdout = {
+      ...standardTerminal(process.stdout, process.env),
+      write: (text) => this.output.add(1, maskKeys(text)),
+    };
+    this.stderr = {
+      ...standardTerminal(process.stderr, process.env),
+      write: (text) => this.output.add(2, maskKeys(text)),
+    };
     this.syslog = openSyslog(program);
   }
 

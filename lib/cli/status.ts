@@ -3,6 +3,7 @@ import { elapsedSeconds, type LastMove, type MoveEvent } from '../check/status/l
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
+import { maskKeys } from '../ocf/mask-keys';
 import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
 import { localTime } from '../pacemaker/time';
 import { readinessText } from '../readiness/verdict';
@@ -25,7 +26,7 @@ export function addStatusCommand(program: Command): void {
     const format = json ? 'json' : statusFormat;
     const report = buildStatusReport(await statusFacts());
     const terminal = standardTerminal(process.stdout, process.env);
-    const text = statusAs(format, report, output === undefined ? terminal : { ...terminal, colour: false });
+    const text = maskKeys(statusAs(format, report, output === undefined ? terminal : { ...terminal, colour: false }));
     if (output === undefined) print(text);
     else publishFile(output, text);
     return statusCode(report);

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { maskKeys } from '../ocf/mask-keys';
 
 interface RoleIo {
   readonly args: readonly string[];
@@ -88,5 +89,5 @@ const roles: Readonly<Record<string, Role>> = {
 export async function runRole([name = '', ...args]: readonly string[], write: RoleIo['write']): Promise<number> {
   const role = Object.hasOwn(roles, name) ? roles[name] : undefined;
   if (!role) return 2;
-  return (await role({ args, write, say: (line) => write(`${line}\n`) })) ?? 0;
+  return (await role({ args, write, say: (line) => write(`${maskKeys(line)}\n`) })) ?? 0;
 }

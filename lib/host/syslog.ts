@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { maskKeys } from '../ocf/mask-keys';
 
 /**
  * Returns a function that writes a line to the system log under a tag. It never throws or blocks, so a hung logger cannot hang the program.
@@ -9,7 +10,7 @@ export function openSyslog(tag: string): (line: string) => void {
   child.stdin.on('error', ignoreLostLine);
   child.unref();
   (child.stdin as unknown as { unref?: () => void }).unref?.();
-  return (line) => child.stdin.write(`${line}\n`);
+  return (line) => child.stdin.write(`${maskKeys(line)}\n`);
 }
 
 function ignoreLostLine(): void {}

@@ -1,6 +1,7 @@
 import { appendFileSync, readlinkSync } from 'node:fs';
 import { raceTimeout } from './deadline';
 import { attempt } from './failure';
+import { maskKeys } from './mask-keys';
 
 /** The log of an action. */
 export interface Log {
@@ -37,7 +38,7 @@ export function openLog(tag: string, env: NodeJS.ProcessEnv): ActionLog {
   let logger: ReturnType<typeof startLogger> | undefined;
   const write = (level: Level) => (text: string) => {
     if (level === 'debug' && !debugging) return;
-    const line = text.replace(/[\r\n]+/g, ' | ');
+    const line = maskKeys(text).replace(/[\r\n]+/g, ' | ');
     if (attempt(() => readlinkSync('/proc/self/fd/2'))?.startsWith('/dev/pts/'))
       process.stderr.write(`${tag}: ${level}: ${line}\n`);
     appendToFile(env.HA_LOGFILE || env.HA_logfile, `${tag}: ${level.toUpperCase()}: ${line}`);

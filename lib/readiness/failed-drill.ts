@@ -1,4 +1,5 @@
 import { remedy } from '../cluster/remedy';
+import { maskKeys } from '../ocf/mask-keys';
 import { runTool, runToolOk } from '../pacemaker/access';
 import { type Cib, listedNodes, valuesOf } from '../pacemaker/cib';
 import { type Finding, warning } from '../site/finding';
@@ -14,7 +15,7 @@ export const failedDrillId = 'standby-drill';
 /** @throws Failure as runToolOk. */
 export async function noteFailedDrill(node: string, why: string): Promise<void> {
   // crmsh and pcs must be able to show and reload the value.
-  const text = `${new Date().toISOString().slice(0, 16)}Z: ${why}`.replace(/[^\w./:,()[\]-]+/g, ' ');
+  const text = `${new Date().toISOString().slice(0, 16)}Z: ${maskKeys(why)}`.replace(/[^\w./:,()[\]-]+/g, ' ');
   await runToolOk('crm_attribute', [...wordsFor(node), `--update=${text.slice(0, longestNote).trim()}`], {});
 }
 

@@ -1,7 +1,9 @@
+import { maskKeys } from '../../ocf/mask-keys';
+
 const secretName = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)?|secret|token|community|api[_-]?key|_pw)`;
 const value = String.raw`(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s;]+)`;
 
-/** Where programs repeat secrets in their messages. The first group is kept. */
+/** Where programs repeat secrets in their messages. A password has no shape by which maskKeys could find it. The first group is kept. */
 const secretPatterns: readonly RegExp[] = [
   // SQL statements, and the fragments that MariaDB and PostgreSQL quote in a syntax error.
   /(\b(?:IDENTIFIED (?:BY|VIA|WITH)|PASSWORD(?= ?\(?E?')) ?).*/g,
@@ -13,6 +15,9 @@ const secretPatterns: readonly RegExp[] = [
   new RegExp(`(\\b${secretName}(?:=|": *))(?!\\*{3})${value}`, 'gi'),
   // Keys in named.conf and dhcpd.conf.
   /(\bsecret )(?:"[^"]*"?|\S+(?=;))/g,
+  // Kea repeats a key that it cannot decode.
+  /(\binput for base64: )\S+/g,
+  /(-----BEGIN [A-Z ]*PRIVATE KEY-----).+/g,
   // xCAT's cfgloc, and credentials in a URL.
   /(\bdbname=[^|\s]*\|[^|\s]*\|)\S+/g,
   /(:\/\/[^\s:/@]+:)[^\s/]+(?=@)/g,
@@ -20,5 +25,5 @@ const secretPatterns: readonly RegExp[] = [
 
 /** One line of a program's output, or a command line, with passwords and keys replaced by `***`. */
 export function redact(line: string): string {
-  return secretPatterns.reduce((text, pattern) => text.replace(pattern, '$1***'), line);
+  return maskKeys(secretPatterns.reduce((text, pattern) => text.replace(pattern, '$1***'), line));
 }

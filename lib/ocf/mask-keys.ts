@@ -1,0 +1,61 @@
+// A typing error destroys the syntax around a key, and a parser then quotes the key or a part of it. So keys are recognised by their shape.
+// Every way out of the program passes through maskKeys, because the CIB, the logs and the other node also hold text of earlier releases.
+
+/** Matched only to be skipped: escapes of JSON and of terminals, paths, and ids that look as random as a key. */
+const readable = [
+  /\\u[\da-f]{4}|\\[^\n]|\x1b\[[\d;]*[A-Za-z]/,
+  /(?<![\w+/])\/[a-z_.-]{3,}\d*\/[\w./@+-]*/,
+  /(?<![A-Za-z])(?:(?:(?:uu|ww|fs)?id|(?:UU|WW)?ID|digest|serial|sha256|SHA256)[ :="']+|naa\.|eui\.|wwn-)[\w+/]+/,
+  // The WWID of a SCSI disk.
+  /\b36[\da-f]{31}\b/,
+];
+
+/** A run of base64 or hexadecimal digits. An equals sign with a value after it is no padding. */
+const candidate = /([A-Za-z\d+/]{4,}(?:={1,2}(?![\w/=]))?)/;
+const scanner = new RegExp([...readable, candidate].map(({ source }) => source).join('|'), 'g');
+
+/** BIND quotes only 30 characters of a token. */
+const hexKey = /(?=\d*[a-f])[\da-f]{24}/i;
+
+/** What stands before a token that a parser rejects: a position in a file, and later a quote. */
+const rejectedToken = /\/\S*(?::| line )\d+[:.].*(?:['"]|\\.)$/;
+/** How far back that position is looked for, in characters. */
+const lookBehind = 200;
+
+/** Replaces keys, and parts of keys, by `***`. JSON stays valid. A key that consists of words cannot be recognised. */
+export function maskKeys(text: string): string {
+  let keyEnd = Number.NEGATIVE_INFINITY;
+  return text.replace(scanner, (match: string, run: string | undefined, at: number) => {
+    if (run === undefined) return match;
+    const score = randomness(run);
+    const isKey = hexKey.test(run) || encodesPassword(run) || score >= (/[^/]{12}|=$/.test(run) ? 3 : 5);
+    // Less evidence is needed for the rest of a key that a stray character has split, and for a rejected token.
+    const isSuspect = () =>
+      at - keyEnd <= 2 || (run[0] !== '/' && rejectedToken.test(text.slice(Math.max(0, at - lookBehind), at)));
+    if (!isKey && !(score >= 2 && isSuspect())) return match;
+    keyEnd = at + run.length;
+    return '***';
+  });
+}
+
+/** xCAT's keys are random letters and digits in base64. A part of one may begin anywhere in a group of four. */
+function encodesPassword(run: string): boolean {
+  const decoded = (start: number) => Buffer.from(run.slice(start), 'base64').toString('latin1');
+  return run.length >= 12 && [0, 1, 2, 3].some((start) => /[A-Za-z\d]{9}/.test(decoded(start)));
+}
+
+/**
+ * Counts what base64 has and names lack, above all scraps of letters that form no word. Returns 0 for what is mostly words, or nearly
+ * all in one case, as the names of hosts and interfaces are.
+ */
+function randomness(run: string): number {
+  if (!/[A-Z].*[A-Z]/.test(run) || !/[a-z].*[a-z]/.test(run)) return 0;
+  let scraps = 0;
+  let inWords = 0;
+  for (const { 0: letters, index } of run.matchAll(/[A-Z]{2,}(?![a-z]{3})|[A-Z]?[a-z]+|[A-Z]/g)) {
+    if (letters.length >= 3 && /[aeiouy]/i.test(letters)) inWords += letters.length;
+    else if (index > 0 && run[index - 1] !== '/' && !/^(?:At|By|Id|In|IP|Of|On|To)$/.test(letters)) scraps++;
+  }
+  if (inWords >= run.length * (/\d\D|\+|==/.test(run) ? 0.85 : 0.6)) return 0;
+  return scraps + (run.endsWith('=') ? 2 : 0) + (/[^/]{16}/.test(run) ? 2 : 0) + (run.includes('+') ? 1 : 0);
+}

@@ -1,0 +1,72 @@
+import { createHash } from 'node:crypto';
+import { test } from 'tap';
+import { maskKeys } from '../../../lib/ocf/mask-keys';
+
+const key = 'cVh3N0xtMlJ0OVp6QjRuS2Q4VnBZczFIZzZKZjNXYUU=';
+
+test('a key is masked, whatever stands around it', async (t) => {
+  const keys = [
+    key,
+    key.slice(0, -1),
+    key.slice(0, 30),
+    `secret${key.slice(0, 24)}`,
+    'q7/Zx+Lm2Rt9//zB4nKd8w==',
+    '/7aZx+Lm2Rt9/zB4nKd8w==',
+    'c2VjcmV0MTI=',
+    'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7x2Lm9Rt4Zz8B',
+    '9f86d081884c7d659a2feaa0c55ad0',
+    '0x9F86D081884C7D659A2FEAA0C55AD015A3BF4F1B',
+  ];
+  for (const one of keys)
+    for (const form of ['%', 'bad % here', "near '%...'", 'key=%;', '"%"', '\x1b[31m%\x1b[0m', '/etc/a.conf:3:%'])
+      t.equal(maskKeys(form.replace('%', one)), form.replace('%', '***'), JSON.stringify(form.replace('%', one)));
+});
+
+test('a short part of a key is masked if a parser rejects it, or if it follows the rest', async (t) => {
+  const at = '/etc/kea/kea-dhcp-ddns.conf:2.10-56 (near 6):';
+  t.equal(maskKeys(`${at} Invalid control in "cVh3N`), `${at} Invalid control in "***`);
+  t.equal(maskKeys(`${key.slice(0, 30)} ${key.slice(30, 38)}`), '*** ***');
+});
+
+/** How many of 1000 keys of that size are not masked whole, if `length` characters of each are quoted. */
+function missed(bytes: number, length: number, digitsOnly = false): number {
+  const keys = Array.from({ length: 1000 }, (_, seed) => {
+    const random = createHash('sha512').update(String(seed)).digest();
+    const source = digitsOnly ? Buffer.from(random.toString('base64').replace(/\W/g, '')) : random;
+    return source.toString('base64', 0, bytes).slice(0, length);
+  });
+  return keys.filter((one) => maskKeys(`near ${one}`) !== 'near ***').length;
+}
+
+test('random keys of the usual sizes are masked', async (t) => {
+  t.equal(missed(32, 44, true), 0, 'as xCAT generates them, from letters and digits');
+  t.equal(missed(32, 30, true), 0, 'as BIND quotes those');
+  t.equal(missed(64, 88), 0);
+  t.equal(missed(32, 44), 0);
+  t.ok(missed(32, 30) <= 2, 'a few look like words');
+  t.ok(missed(16, 24) <= 2, 'a few look like words');
+});
+
+test('names, paths, addresses and ids stay readable', async (t) => {
+  const texts = [
+    '/install/netboot/rhels8.6/x86_64/compute/rootimg.cpio.gz /opt/xcat/lib/perl/xCAT_plugin/DBobjectdefs.pm',
+    '/HADATA/xCATmn01/Db2/etc/xcat /xCATdrbd/etc/my.cnf /tmp/xcatha-Ab3dE9/0 xCAT/NetworkUtils.pm IO/Socket/SSL.pm',
+    '/dev/disk/by-id/dm-uuid-LVM-Vcoy23AF5q0BcBE0cB3UqtZrjCk5GUJg /dev/mapper/3600a098038303053453f463045727a69',
+    'wwid 3600a098038303053453f463045727a69 (3600a098038303053453f463045727a69) naa.600a098038303053453f463045727a69',
+    'fsid=9f86d081884c7d659a2feaa0c55ad015 machine_id: 9f86d081884c7d659a2feaa0c55ad015',
+    'UUID=3e6be9de-8139-11d1-9106-a43f08d823a6 SHA256:OwIcQRSmxxN+eSk6nIXYg6Y67C8Vcoy23AF5q0BcBE0',
+    'HPCmn01 xCATmn02.Cluster.Example.COM R1C2n3u4 x3000c0s1b0n0 c910f03c05k21 enP2p1s0f0np0/10.0.0.100 enx525400aabbcc',
+    '52:54:00:Aa:bB:cc 80:00:02:08:fe:80:00:00:00:00:00:00:00:02:c9:03:00:0a:bc:de fe80::5054:FF:feAa:bBcc%eth0',
+    'NetworkManager-wait-online.service postgresql@15-main.service ocf:heartbeat:IPaddr2 [xcatd-certificates]',
+    'no ExecStartPre=, PIDFile= or StartLimitIntervalSec= setting; RequiresMountsFor=/a NTPSynchronized=yes',
+    'XCATBYPASS=1 restorexCATdb; MySQL/MariaDB/PostgreSQL; DHCP4_CONFIG_LOAD_FAIL D2TsigKey SSLCertificateKeyFile',
+    `/etc/named.conf:4: unknown option 'allowRecursion' near "DhcpDdns", 'HPCmn01' and '/xCATdrbd'`,
+    '123456789012345678901234567890 bytes; internationalization; Donaudampfschifffahrtsgesellschaft',
+  ];
+  for (const text of texts) t.equal(maskKeys(text), text);
+});
+
+test('JSON stays valid if a key follows an escape', async (t) => {
+  const masked = maskKeys(JSON.stringify([`\n${key}`, `\x01${key}`, `\\${key}`, `"${key}"`]));
+  t.strictSame(JSON.parse(masked), ['\n***', '\x01***', '\\***', '"***"']);
+});
