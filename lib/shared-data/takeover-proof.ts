@@ -1,6 +1,7 @@
+import { recall, remember } from '../host/run-state';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
+import { attempt, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { fenceIfForgotten } from '../pacemaker/fencing/forgotten-node';
 import { lastFenced } from '../pacemaker/fencing/history';
@@ -38,9 +39,37 @@ export async function proofOwnerStopped(
   if (current && current.boot !== owner.boot && !(await reportsHanging(owner.node, deadline))) return 'it has rebooted';
   const hasFlushed = [current, stored].some((one) => one?.boot === owner.boot && one.upTo > (owner.since ?? 0));
   if (hasFlushed) return 'it has flushed its writes';
+  if (await wasFencedByStart(directory, owner, deadline)) return 'this node has fenced it';
   // The fencing history has a resolution of one second.
   const isFenced = fencedAt !== undefined && fencedAt + 1 > (await lastKnownAlive(directory, owner, deadline));
   return isFenced ? 'it has been fenced' : undefined;
+}
+
+/** The name in the run state of an owner's traces, as they were just after a start on this node had fenced it. */
+function fencedName(directory: string): string {
+  return `xcatha-fenced+${encodeURIComponent(directory)}`;
+}
+
+/** Changes when the owner claims the data again, or writes a heartbeat. @throws Failure `storage-*`. */
+async function tracesOf(directory: string, { node, boot, claim }: OwnerRecord, deadline: Deadline): Promise<string> {
+  const heartbeat = await sharedStorage(directory, deadline).read(heartbeatPath(directory, node));
+  return JSON.stringify([node, boot, claim, heartbeat]);
+}
+
+/** On a full /run, the fencing history remains as proof. @throws Failure `storage-*`. */
+async function rememberFencing(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<void> {
+  const traces = await tracesOf(directory, owner, deadline);
+  attempt(() => remember(fencedName(directory), traces));
+}
+
+/**
+ * A fencing that a start has requested after reading a claim came after that claim, so it needs no date. It proves nothing about a node
+ * that has shown a sign of life since. @throws Failure `storage-*`.
+ */
+async function wasFencedByStart(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<boolean> {
+  const fenced = recall(fencedName(directory));
+  if (fenced === undefined || fenced !== (await tracesOf(directory, owner, deadline))) return false;
+  return !(await reportsHanging(owner.node, deadline));
 }
 
 /**
@@ -91,8 +120,12 @@ export async function awaitOwnerStopped(
     if (peer?.unclean || (wasAway && peer?.isMember)) throw refusal('; it has just joined or left the cluster');
     if (!peer?.isMember) {
       wasAway = true;
-      if (whileHanging.passed() && state && isFencingAllowed(state, node))
-        hasAskedFencer ||= await fenceIfForgotten(node, whileFencing, announce);
+      if (!hasAskedFencer && whileHanging.passed() && state && isFencingAllowed(state, node)) {
+        const answer = await fenceIfForgotten(node, whileFencing, announce);
+        hasAskedFencer = answer !== undefined;
+        // This start may still fail, as on read-only storage. The next one must not reboot a node that is booting.
+        if (answer === 'fenced') await rememberFencing(directory, owner, deadline);
+      }
     } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsHanging(node, deadline)))) {
       if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
       log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);

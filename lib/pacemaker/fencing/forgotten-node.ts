@@ -9,17 +9,22 @@ import { readFencing } from './topology';
 
 /**
  * Has an absent node fenced through its fencing levels, unless the CIB still has its resource history: then it has shut down
- * cleanly, or the scheduler is about to fence it. Returns whether the fencer was asked; only its history tells the result.
- * Never throws.
+ * cleanly, or the scheduler is about to fence it. Returns the fencer's answer, or undefined if it was not asked. A request
+ * that has `failed` for lack of time may still succeed. Never throws.
  */
-export async function fenceIfForgotten(node: string, deadline: Deadline, announce: () => void): Promise<boolean> {
+export async function fenceIfForgotten(
+  node: string,
+  deadline: Deadline,
+  announce: () => void,
+): Promise<'fenced' | 'failed' | undefined> {
   const cib = await queryCib({ deadline }).catch(() => undefined);
-  if (!cib?.configuration.parent) return false;
+  if (!cib?.configuration.parent) return undefined;
   const states = descendants(cib.configuration.parent, 'node_state');
-  if (states.some((state) => state.attributes.uname === node && childrenOf(state, 'lrm').length > 0)) return false;
+  if (states.some((state) => state.attributes.uname === node && childrenOf(state, 'lrm').length > 0)) return undefined;
   const { reboots, timeoutMs } = readFencing(cib);
   announce();
   const args = [reboots ? '--reboot' : '--fence', node, '--timeout', String(Math.ceil(timeoutMs / 1000))];
-  await run('stonith_admin', [...args, '--tag', 'xcat-shareddata'], { deadline, timeoutMs: deadline.remaining() });
-  return true;
+  const limits = { deadline, timeoutMs: deadline.remaining() };
+  const { code } = await run('stonith_admin', [...args, '--tag', 'xcat-shareddata'], limits);
+  return code === 0 ? 'fenced' : 'failed';
 }

@@ -31,11 +31,17 @@ interface Peer {
   readonly hasQuorum?: boolean;
   readonly stonithAction?: string;
   readonly fencingFails?: boolean;
+  readonly isReadOnly?: boolean;
   /** What the fencer has logged. With it, the history has uptimes for dates, as in Pacemaker 2.1.2. */
   readonly logged?: readonly (readonly [secondsAgo: number, message: string])[];
 }
 
-async function takeOver(t: Test, peer: Peer) {
+function takeOver(t: Test, peer: Peer) {
+  return survivor(t, peer).start();
+}
+
+/** mn1, on which the shared data can be started several times. */
+function survivor(t: Test, peer: Peer) {
   const { owner = held, attributes = {}, storedReport, history = [], failing = [], hasFencing = true } = peer;
   const eventOf = ({ secondsAgo = 0, action = 'reboot', status = 'success' }) => {
     const completed = new Date((peer.logged ? 1_000_000 : Date.now()) - 1000 * secondsAgo)
@@ -70,7 +76,7 @@ async function takeOver(t: Test, peer: Peer) {
         return `<pacemaker-result><list name="fencing history">${events.join('')}</list></pacemaker-result>`;
       fencerCalls.push(`${verb} ${node}`);
       events.push(eventOf({ status: peer.fencingFails ? 'failed' : 'success' }));
-      return undefined;
+      return { code: peer.fencingFails ? 1 : 0 };
     },
     touch: () => undefined,
     stat: (args) => {
@@ -79,6 +85,7 @@ async function takeOver(t: Test, peer: Peer) {
       return existsSync(path) ? `directory:${path}` : { code: 1, stderr: 'stat: No such file or directory' };
     },
   };
+  if (peer.isReadOnly) programs.xcatha = () => JSON.stringify({ error: 'Read-only file system' });
   for (const program of failing) programs[program] = () => ({ code: 102, stderr: 'not connected' });
   const files = {
     ...data,
@@ -87,18 +94,21 @@ async function takeOver(t: Test, peer: Peer) {
   };
   const mn1 = machine(t, { files, programs });
   mn1.systemd.begin('/usr/sbin/pacemakerd', 4_900_000);
-  const outcome = await mn1.run(agent, 'start', { ...parameters, owner_timeout: '5s', CRM_meta_timeout: '40000' });
-  const changes = mn1.changes();
-  if (!peer.isForgotten) t.strictSame(fencerCalls, [], 'the agent itself fences no node');
-  return {
-    ...outcome,
-    fencerCalls: fencerCalls.join(),
-    requested: changes.some((change) =>
-      /^cibadmin --modify .*<node_state id="2">.* name="terminate" value="true"/.test(change),
-    ),
-    withdrawn: changes.some(isWithdrawal),
-    owner: JSON.parse(readFileSync(record, 'utf8')).node,
+  const start = async () => {
+    const outcome = await mn1.run(agent, 'start', { ...parameters, owner_timeout: '5s', CRM_meta_timeout: '40000' });
+    const changes = mn1.changes();
+    if (!peer.isForgotten) t.strictSame(fencerCalls, [], 'the agent itself fences no node');
+    return {
+      ...outcome,
+      fencerCalls: fencerCalls.join(),
+      requested: changes.some((change) =>
+        /^cibadmin --modify .*<node_state id="2">.* name="terminate" value="true"/.test(change),
+      ),
+      withdrawn: changes.some(isWithdrawal),
+      owner: JSON.parse(readFileSync(record, 'utf8')).node,
+    };
   };
+  return { mn1, start };
 }
 
 const isWithdrawal = (change: string) => /^cibadmin --delete.*xcatha-terminate/.test(change);
@@ -192,6 +202,55 @@ test('an absent owner is left off if stonith-action says so', async (t) => {
 test('the data is not taken if the fencing of an absent owner fails', async (t) => {
   const outcome = await takeOver(t, { ...forgotten, fencingFails: true });
   t.match(outcome, { code: 1, reason: /fencing it has not succeeded/, fencerCalls: /^--reboot mn2$/, owner: 'mn2' });
+});
+
+const undatable: Readonly<Record<string, Peer>> = {
+  'the storage cannot date the claim': { ...forgotten, failing: ['touch'] },
+  'neither the history nor the journal dates it': { ...forgotten, logged: [] },
+};
+
+for (const [what, peer] of Object.entries(undatable)) {
+  test(`a start's own fencing is proof if ${what}`, async (t) => {
+    t.match(await takeOver(t, peer), { code: 0, fencerCalls: /^--reboot mn2$/, owner: 'mn1' });
+  });
+}
+
+const heartbeat = '/shared/.xcatha/owner.alive.mn2';
+
+/** mn1 after a start that has asked for the fencing of mn2, on storage that refuses the claim. */
+async function onReadOnlyStorage(t: Test, peer: Peer = {}) {
+  const { mn1, start } = survivor(t, { ...forgotten, failing: ['touch'], isReadOnly: true, ...peer });
+  writeFileSync(heartbeat, '1\n');
+  t.match(await start(), { code: 1, fencerCalls: /^--reboot mn2$/, owner: 'mn2' });
+  await mn1.run(agent, 'stop', parameters);
+  return start;
+}
+
+test('starts that fail on read-only storage fence the absent owner only once', async (t) => {
+  const start = await onReadOnlyStorage(t);
+  await start();
+  t.match(await start(), { code: 1, reason: /Read-only file system/, fencerCalls: /^--reboot mn2$/, owner: 'mn2' });
+});
+
+const signsOfLife: Readonly<Record<string, (attributes: Record<string, string>) => void>> = {
+  'has claimed the data again': () => writeFileSync(record, JSON.stringify({ ...held, claim: 'later' })),
+  'has claimed the data in another boot': () => writeFileSync(record, JSON.stringify({ ...held, boot: 'b2' })),
+  'has written a heartbeat': () => writeFileSync(heartbeat, '2\n'),
+  'says that its storage hangs': (attributes) => Object.assign(attributes, { 'xcatha-pending-writes': '1' }),
+};
+
+for (const [what, live] of Object.entries(signsOfLife)) {
+  test(`an earlier start's fencing is no proof for a node that ${what} since`, async (t) => {
+    const attributes = {};
+    const start = await onReadOnlyStorage(t, { attributes });
+    live(attributes);
+    t.match(await start(), { code: 1, fencerCalls: /^--reboot mn2,--reboot mn2$/, owner: 'mn2' });
+  });
+}
+
+test('a fencing that has failed is no proof for the next start', async (t) => {
+  const start = await onReadOnlyStorage(t, { fencingFails: true });
+  t.match(await start(), { reason: /fencing it has not succeeded/, fencerCalls: /^--reboot mn2,--reboot mn2$/ });
 });
 
 const withoutFencer: Readonly<Record<string, Peer>> = {
