@@ -1,8 +1,8 @@
-import { lstatSync, mkdirSync, rmdirSync, type Stats, unlinkSync } from 'node:fs';
+import { lstatSync, mkdirSync, rmdirSync, type Stats, statSync, unlinkSync } from 'node:fs';
 import { freeName } from '../../host/files/paths';
 import { type Tree, visibleTree } from '../../host/storage/local-tree';
 import { attempt } from '../../ocf/failure';
-import { isListed } from '../../xcat/records/listings';
+import { isListed, listingFiles } from '../../xcat/records/listings';
 import { copyNames, flushStorage, parentsOf } from '../copy';
 import { type Changes, type Entry, entriesText, pathOf, withChanges } from './listing';
 
@@ -16,7 +16,7 @@ export interface Merge {
   readonly target: string;
   /** Receives the other version of a file that has changed on both sides. */
   readonly keepIn: string;
-  /** The side that was left had old content, so the target's version of such a file stays. Otherwise the later change does. */
+  /** The side that was left had old content, so the target's version of such a file stays. Otherwise the later edit does. */
   readonly isOutdated?: boolean;
   readonly warn: (text: string) => void;
 }
@@ -32,7 +32,7 @@ export async function mergeLateChanges(side: string, tree: Tree, merge: Merge): 
   await withChanges(side, tree, async (changes, accept) => {
     if (changes.before.length + changes.now.length === 0) return;
     removeOldNames(changes, merge);
-    await copyChanged(changes, tree, merge);
+    await copyChanged(changes, tree, merge, statSync(listingFiles(side).entries).mtimeMs);
     await flushStorage(merge.target);
     await accept();
   });
@@ -59,9 +59,15 @@ function removeOldNames({ before, now }: Changes, { path, target, warn }: Merge)
   if (staying.length > 0) warn(`deleted during the switch, but still there: ${entriesText(path, staying)}`);
 }
 
-async function copyChanged({ before, now }: Changes, tree: Tree, merge: Merge): Promise<void> {
+async function copyChanged({ before, now }: Changes, tree: Tree, merge: Merge, listedMs: number): Promise<void> {
   const { path, target, keepIn, isOutdated, warn } = merge;
   const former = byName(before);
+  // A chmod sets the ctime too, so that dates an edit only if the file was put there with an old mtime.
+  const editedAt = ({ mtimeMs, ctimeMs }: Entry | Stats) => (mtimeMs > listedMs ? Math.min(mtimeMs, ctimeMs) : ctimeMs);
+  const isEditedLater = (entry: Entry, there: Stats) => {
+    const { size, mtimeMs } = former.get(entry.name) ?? {};
+    return (entry.size !== size || entry.mtimeMs !== mtimeMs) && editedAt(entry) > editedAt(there);
+  };
   const copied: Entry[] = [];
   const replacing: Entry[] = [];
   const rejected: Entry[] = [];
@@ -69,7 +75,7 @@ async function copyChanged({ before, now }: Changes, tree: Tree, merge: Merge): 
     const there = findIn(target, entry);
     if (there === 'blocked') rejected.push(entry);
     else if (there === 'absent' || entry.isDirectory || isCopyOf(former.get(entry.name), there)) copied.push(entry);
-    else if (!isCopyOf(entry, there)) (!isOutdated && entry.ctimeMs > there.ctimeMs ? replacing : rejected).push(entry);
+    else if (!isCopyOf(entry, there)) (!isOutdated && isEditedLater(entry, there) ? replacing : rejected).push(entry);
     else if (entry.ctimeMs > there.ctimeMs) copied.push(entry);
   }
   const names = (entries: readonly Entry[]) => entries.map(({ name }) => name);

@@ -86,6 +86,34 @@ test('a late chmod is applied to the copy', async (t) => {
   t.equal(lstatSync(join(node.source, 'file')).mode & 0o777, 0o750);
 });
 
+/** What is done in the shared copy and in the covered original, in turns that begin with the copy; then the content that is set aside. */
+const turns: readonly [title: string, scripts: string[], kept: string][] = [
+  ['a later chmod of the original', ['printf edit >file', 'chmod 750 file'], 'old'],
+  ['a later hard link to the original', ['printf edit >file', 'ln file ../second'], 'old'],
+  ['a chmod, if the edit has an old time', ['printf edit >file; touch -d 2010-01-01 file', 'chmod 750 file'], 'old'],
+  [
+    'an earlier edit of the original and a chmod',
+    [':', 'printf first >file', 'printf edit >file', 'chmod 750 file'],
+    'first',
+  ],
+  ['an earlier edit of the copy and a chmod', ['printf first >file', 'printf edit >file', 'chmod 750 file'], 'first'],
+  [
+    'an earlier edit, although it has an old time',
+    ['printf first >file', 'printf edit >file; touch -d 2010-01-01 file'],
+    'first',
+  ],
+];
+
+for (const [title, scripts, kept] of turns) {
+  test(`an edit wins over ${title}`, async (t) => {
+    const node = await firstNode(t);
+    for (const [turn, script] of scripts.entries()) node.shell(script, turn % 2 === 0 ? node.source : node.path);
+    await node.attach();
+    t.strictSame([filesIn(node.source), node.kept()], [{ ...copied, file: 'edit' }, [{ file: kept }]]);
+    t.match(node.warnings, [/^changed both before and after the switch: \S+\/file;/]);
+  });
+}
+
 test('a deleted file stays in the copy, and is named', async (t) => {
   const node = await firstNode(t);
   node.job('rm file');
