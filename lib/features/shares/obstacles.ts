@@ -1,3 +1,4 @@
+import { shareddata } from '../../cluster/configuration/resources';
 import { run } from '../../host/programs/run';
 import { checkAttachable } from '../../host/storage/attaching';
 import { attachmentState } from '../../host/storage/attachment';
@@ -8,7 +9,9 @@ import { localPath } from '../../site/facts/local-path';
 import { accountDifferences, ownersCommand, parseOwners } from '../../site/facts/node-differences';
 import type { SetupContext } from '../../steps/step';
 import { awaitWriters, foreignWriters, patienceMs } from '../../steps/switch/writers';
+import { attachedBy } from '../../xcat/attached';
 import { shareAttachments } from '../../xcat/layout';
+import { unpausedWriters } from './writers';
 
 // What would keep the site's own paths from working on this node, or lose writes while they are copied.
 
@@ -85,7 +88,9 @@ async function writerProblems(context: SetupContext): Promise<string[]> {
     (attachment) => attachmentState(attachment) !== 'attached',
   );
   const paths = local.map(({ path }) => path);
-  const writers = await awaitWriters(() => foreignWriters(paths, context), patienceMs.plan);
+  // The first set-up stops all of xCAT.
+  const find = attachedBy(shareddata.name) ? unpausedWriters : foreignWriters;
+  const writers = await awaitWriters(() => find(paths, context), patienceMs.plan);
   return writers.map(({ program, pid, unit, place }) => {
     const advice =
       unit === undefined ? 'end it, or leave that directory' : `add --unit ${unit}, or stop that service first`;

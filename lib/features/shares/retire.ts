@@ -44,12 +44,13 @@ import { sizeText, totalSize } from '../../steps/space';
 import { type Step, StepPlan, type StepRun } from '../../steps/step';
 import { listLocal } from '../../steps/switch/covered';
 import { recordListing } from '../../steps/switch/listing';
-import { foreignWriters, otherWriters, patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
+import { otherWriters, patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
 import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { manifestFile } from '../../xcat/records/manifest';
 import type { Retirable, Retirement } from '../feature';
+import { unpausedWriters } from './writers';
 
 // Each host copies a retired share to its own disk: the active one from the shared directory, the other from the copy that is kept there.
 
@@ -108,7 +109,7 @@ export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement>
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
     await requireNoWriters(
-      () => foreignWriters(work.context.paths, servicesOf(work.context)),
+      () => unpausedWriters(work.context.paths, servicesOf(work.context)),
       patienceMs.afterCopy,
       work,
     );
@@ -148,7 +149,7 @@ async function useProblems(context: Retirement): Promise<string[]> {
     ),
     ...[...exported].map((path) => `${path} is exported by NFS, and its clients would lose it: end the export first`),
     ...mounts.map((mount) => `${mountText(mount)} is mounted inside a retired path: unmount it first`),
-    ...(await writerProblems(paths, servicesOf(context))),
+    ...(await writerProblems(paths, servicesOf(context), unpausedWriters)),
   ];
 }
 

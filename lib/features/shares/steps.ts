@@ -1,16 +1,13 @@
 import { join } from 'node:path';
 import { setParameter, setStopped } from '../../cluster/change/resource-settings';
-import { db, shareddata } from '../../cluster/configuration/resources';
+import { shareddata } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
-import { databaseFor } from '../../database/engines';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
-import { writersOf } from '../../host/programs/writers';
 import { type Attachment, attachmentState } from '../../host/storage/attachment';
 import { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
-import { running as startedServices } from '../../services/running';
 import { attachAnother } from '../../shared-data/start';
 import { localPath } from '../../site/facts/local-path';
 import { listText } from '../../site/finding';
@@ -30,13 +27,14 @@ import {
 import { localSize, outageText, sizeText, spaceProblem } from '../../steps/space';
 import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../steps/step';
 import { collectCovered, listLocal, mergeIntoShared } from '../../steps/switch/covered';
-import { foreignWriters, otherWriters, patienceMs, requireNoWriters } from '../../steps/switch/writers';
+import { otherWriters, patienceMs, requireNoWriters } from '../../steps/switch/writers';
 import { attachedBy } from '../../xcat/attached';
 import { shareAttachments } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { addToManifest, readManifest } from '../../xcat/records/manifest';
 import { runningSiteUnits, startUnits, stopUnits } from '../units/steps';
 import { shareProblems } from './obstacles';
+import { unpausedWriters, writingResources } from './writers';
 
 const limitMs = 60_000;
 /** How long it takes to stop and start what writes to the paths. */
@@ -118,7 +116,7 @@ export const shares: Step<SharesMemo> = {
       work,
     );
     const paths = local.map(({ path }) => path);
-    await requireNoWriters(() => foreignWriters(paths, context), patienceMs.afterCopy, work);
+    await requireNoWriters(() => unpausedWriters(paths, context), patienceMs.afterCopy, work);
     const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await servicesToPause(context, local)) };
     await note(memo);
     await pause(memo, local, progress);
@@ -154,15 +152,12 @@ export async function servicesToPause(
   const registered = registeredUnits(await queryCib());
   const running = await runningSiteUnits({ units: registered });
   const added = context.units.filter(({ name }) => !registered.some((unit) => unit.name === name));
-  const writers = writersOf(local.map(({ path }) => path));
-  const writes = (units: readonly string[]) => writers.some(({ unit = '' }) => units.includes(unit));
-  const unitsOf = (resource: string) => startedServices.recall(resource)?.services.flatMap(({ units }) => units) ?? [];
+  const paths = local.map(({ path }) => path);
   return {
     units: await runningSiteUnits({ units: added }),
     resources: [
       ...registered.filter(({ name }) => running.includes(name)).map(({ id }) => id),
-      ...startedServices.resources().filter((resource) => writes(unitsOf(resource))),
-      ...(writes(databaseFor(context.database).runningUnits()) ? [db.name] : []),
+      ...writingResources(paths, context.database),
     ],
   };
 }

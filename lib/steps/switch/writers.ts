@@ -48,8 +48,12 @@ export async function requireNoWriters(find: () => Writer[], limitMs: number, io
 }
 
 /** The problem for a plan, if foreign writers stay in these paths. */
-export async function writerProblems(paths: readonly string[], services: Services): Promise<string[]> {
-  const writers = await awaitWriters(() => foreignWriters(paths, services), patienceMs.plan);
+export async function writerProblems(
+  paths: readonly string[],
+  services: Services,
+  find = foreignWriters,
+): Promise<string[]> {
+  const writers = await awaitWriters(() => find(paths, services), patienceMs.plan);
   return writers.length > 0 ? [refusalText(writers)] : [];
 }
 
