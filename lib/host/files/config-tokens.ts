@@ -24,6 +24,23 @@ export function* tokensIn(content: string, path = '', syntax = commonSyntax): Ge
     if (text !== undefined) yield { text, path, start: index, end: index + text.length };
 }
 
+/** The repetition is limited, because each one takes room on the stack of the regular expression. */
+const withoutBrackets = new RegExp(`(?:[^"#/[\\]]+|${quoted.source}|${comment.source}|/){0,1000}`, 'y');
+
+/** The position of the `]` of a list whose entries begin at `from`, or else the end of the text. Much faster than reading its tokens. */
+export function endOfList(content: string, from: number): number {
+  let depth = 1;
+  for (let at = from; at < content.length; ) {
+    withoutBrackets.lastIndex = at;
+    withoutBrackets.test(content);
+    at = withoutBrackets.lastIndex;
+    if (content[at] === ']' && --depth === 0) return at;
+    if (content[at] === '[') depth++;
+    if (content[at] === '[' || content[at] === ']') at++;
+  }
+  return content.length;
+}
+
 export function isQuoted(token: Token | undefined): boolean {
   return token?.text.startsWith('"') ?? false;
 }

@@ -99,14 +99,17 @@ export function renamedRecord(texts: readonly string[], { names, result }: Renam
 }
 
 export function withRenamedInterfaces(text: string, { names, added }: Renaming): string {
+  // Two interfaces may become one. Any other word may be repeated, since DHCPDARGS also holds options.
+  const newNames = new Set([...names.values(), ...added.map(({ nic }) => nic)].filter(Boolean));
   const edits = interfaceSettings(text).flatMap((setting) => {
     const entries = setting.entries.flatMap((entry) => {
-      const name = names.get(nameIn(entry)) ?? nameIn(entry);
-      return name === '' ? [] : renamed(entry, name);
+      const name = names.get(nameIn(entry));
+      return name === '' ? [] : renamed(entry, name ?? nameIn(entry));
     });
     const returning = added.flatMap((one) => formerEntries(setting, one)).sort((one, other) => one.index - other.index);
     for (const entry of returning) entries.splice(entry.index, setting.isList ? 0 : 1, entry.text);
-    return entries.join() === setting.entries.join() ? [] : setting.edit([...new Set(entries)]);
+    if (entries.join() === setting.entries.join()) return [];
+    return setting.edit(entries.filter((entry, at) => !newNames.has(nameIn(entry)) || entries.indexOf(entry) === at));
   });
   return withEdits(text, edits);
 }

@@ -9,7 +9,7 @@ import {
   tokensIn,
   unquoted,
 } from '../../host/files/config-tokens';
-import { isKeaText, type KeaValue, keaSubnet, keaValues, memberText } from './kea-conf';
+import { isKeaText, type KeaValue, keaSubnet, keaValuesWithoutReservations, memberText } from './kea-conf';
 import type { Subnet } from './options';
 
 // Where the files of ISC dhcpd and Kea name interfaces.
@@ -65,7 +65,7 @@ function sharedNetworks(content: string): InterfaceSetting[] {
 }
 
 function keaInterfaces(content: string): InterfaceSetting[] {
-  return keaValues(new Map([['', content]])).flatMap((value): InterfaceSetting[] => {
+  return keaValuesWithoutReservations(content).flatMap((value): InterfaceSetting[] => {
     const { key, token, parent, children } = value;
     if (key === 'interfaces' && token.text === '[') {
       const entries = children.map((child) => unquoted(child.token));

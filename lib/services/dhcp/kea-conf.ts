@@ -1,6 +1,7 @@
 import { type ConfigFiles, tokensOf } from '../../host/files/config-files';
 import {
   type Edit,
+  endOfList,
   insertionAfter,
   isQuoted,
   requoted,
@@ -47,10 +48,35 @@ export function isKeaText(text: string): boolean {
 
 /** The values at all depths, in the order of the text, without the site's notes. Syntax errors are left to Kea's checker. */
 export function keaValues(files: ConfigFiles): KeaValue[] {
+  return valuesIn(tokensOf(files));
+}
+
+/** Like keaValues for one text, with the lists of reservations empty. They are nearly all of a large site's file. */
+export function keaValuesWithoutReservations(text: string): KeaValue[] {
+  return valuesIn(tokensOutsideReservations(text));
+}
+
+function* tokensOutsideReservations(text: string): Generator<Token> {
+  for (let from: number | undefined = 0; from !== undefined; ) {
+    const offset: number = from;
+    from = undefined;
+    let [key, colon] = ['', ''];
+    for (const token of tokensIn(text.slice(offset))) {
+      yield { ...token, start: offset + token.start, end: offset + token.end };
+      if (token.text === '[' && colon === ':' && key === '"reservations"') {
+        from = endOfList(text, offset + token.end);
+        break;
+      }
+      [key, colon] = [colon, token.text];
+    }
+  }
+}
+
+function valuesIn(tokens: Iterable<Token>): KeaValue[] {
   const values: KeaValue[] = [];
   let parent: KeaValue | undefined;
   let key: string | undefined;
-  for (const token of tokensOf(files)) {
+  for (const token of tokens) {
     if (token.text === ':') {
       // The string before it was not a value.
       parent?.children.pop();

@@ -92,3 +92,52 @@ test('an interface is omitted if the next node uses its name for another network
   t.equal(moved(text, mn1, mn2), 'INTERFACES="eth1"');
   t.equal(moved(text, mn1, mn2, mn1), text);
 });
+
+test('the options in DHCPDARGS stay as they are', async (t) => {
+  for (const options of ['-user dhcpd -group dhcpd', '-cf /etc/dhcp/a.conf -lf /var/a -tf /var/a', '$MORE $MORE']) {
+    const args = (nic: string) => `DHCPDARGS="${options} ${nic}"\n`;
+    t.equal(moved(args('eth0'), mn1, node({ ens3: 0 })), args('ens3'));
+    t.equal(moved(args('eth0'), mn1, mn1), args('eth0'));
+  }
+});
+
+test('two interfaces that become one are named once', async (t) => {
+  const bond = { names: ['bond0'], addresses: node({ a: 0, b: 1 }).addresses.map((one) => ({ ...one, nic: 'bond0' })) };
+  t.equal(moved('DHCPDARGS="-user x -group x eth0 eth1"\n', mn1, bond), 'DHCPDARGS="-user x -group x bond0"\n');
+});
+
+const withReservations = (reservations: string, one: string, other: string) =>
+  `{ "subnet4": [ { "interface": "${one}", "reservations": [ ${reservations} ] },
+    { "reservations" /* none */ : [], "comment": "reservations", "pools": [], "interface": "${other}" } ] }`;
+
+test("the interfaces around Kea's reservations are found, whatever brackets those contain", async (t) => {
+  const reservations = [
+    '{ "option-data": [ { "data": "]" }, [] ], "hostname": "\\"]" }',
+    '{} # ]\n // ] "\n /* ] */',
+    '{ "a": "[" } / <?include "/etc/[.json"?>',
+    '{ "a": "b" },'.repeat(2000),
+  ];
+  for (const list of reservations) {
+    const expected = withReservations(list, 'ens3', 'ens4');
+    t.equal(moved(withReservations(list, 'eth0', 'eth1'), mn1, node({ ens3: 0, ens4: 1 })), expected);
+  }
+  t.same(configuredInterfaces(['{ "interface": "eth0", "reservations": [ { "a'], mn1).interfaces, ['eth0']);
+});
+
+test("the search for interfaces reads no more tokens for many of Kea's reservations than for one", async (t) => {
+  const { matchAll } = String.prototype;
+  let count = 0;
+  t.capture(String.prototype, 'matchAll', function* (this: string, pattern: RegExp) {
+    for (const match of matchAll.call(this, pattern)) {
+      count++;
+      yield match;
+    }
+  });
+  const [few, many] = [1, 1000].map((length) => {
+    count = 0;
+    configuredInterfaces([withReservations('{ "hostname": "cn" },'.repeat(length), 'eth0', 'eth1')], mn1);
+    return count;
+  });
+  t.ok(few > 0);
+  t.equal(many, few);
+});
