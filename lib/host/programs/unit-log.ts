@@ -3,9 +3,12 @@ import { explain, type OutputLine, outputLines } from './error-line';
 import { redact } from './redact';
 import { run } from './run';
 
-/** Lines that systemd logs for any unit that fails or ends, whatever the cause. */
+/** Lines that systemd logs for any unit that fails or ends, whatever the cause. Most others of that kind have the priority "info". */
 const commonplace =
-  /^(Stopp(ed|ing)|Started) |Failed to start |Failed with result |Control process exited|Scheduled restart job|Consumed .* CPU time|Deactivated successfully|Found left-over/;
+  /^(Stopp(ed|ing)|Started) |Failed to start |Failed with result |Control process exited|Consumed .* CPU time|Killing process |Found left-over|indicates unclean termination/;
+
+/** What follows the line that says how a unit has ended. */
+const afterEnd = /Consumed .* CPU time|scheduling restart/;
 
 /** The unit was ended from outside, so its own errors are not the cause. */
 const killed = /code=killed, status=9\/KILL|killed by the OOM killer/;
@@ -13,6 +16,8 @@ const killed = /code=killed, status=9\/KILL|killed by the OOM killer/;
 /** A line of the journal, and whether it is the service manager's. */
 export interface JournalLine extends OutputLine {
   readonly byManager: boolean;
+  /** It has the syslog priority "info" or lower. */
+  readonly isRoutine?: boolean;
 }
 
 /**
@@ -51,15 +56,17 @@ export async function recentLines(unit: string, deadline: Deadline, since = 0): 
 /** Extracts the cause of a failure from journal lines: the daemon's own error if there is one, otherwise systemd's report of its exit. */
 export function journalError(journal: readonly JournalLine[], logFile = ''): string {
   const lines = lastRun(journal);
-  const manager = lines.filter(({ byManager }) => byManager).map(({ text }) => text);
+  const manager = lines.filter(({ byManager }) => byManager);
   const own = explain(
     lines.filter(({ byManager }) => !byManager),
     outputLines(logFile),
   );
-  const kill = manager.find((text) => killed.test(text));
+  const kill = manager.find(({ text }) => killed.test(text))?.text;
   if (own.isError) return kill === undefined ? own.text : `${kill}; ${own.text}`;
-  const ending = manager.find((text) => !commonplace.test(text));
-  return [ending, own.text].filter(Boolean).join('; ') || (manager.at(-1) ?? '');
+  const notable = manager.filter((line) => !line.isRoutine || explain([line]).isError);
+  const ending = notable.find(({ text }) => !commonplace.test(text))?.text;
+  const result = notable.at(-1) ?? manager.findLast(({ text }) => !afterEnd.test(text));
+  return [ending, own.text].filter(Boolean).join('; ') || (result?.text ?? '');
 }
 
 /** The lines since the unit's last start. An automatic restart that has not failed yet does not count as a start. */
@@ -82,6 +89,7 @@ interface JournalEntry {
 }
 
 const errorPriority = 3;
+const infoPriority = 6;
 
 /** Parses the output of `journalctl -o json`. Entries before `since` (ms since the epoch) are left out. */
 export function parseJournal(output: string, since = 0): JournalLine[] {
@@ -89,7 +97,11 @@ export function parseJournal(output: string, since = 0): JournalLine[] {
   return entries.flatMap(({ MESSAGE: message, PRIORITY: priority, _PID: pid, __REALTIME_TIMESTAMP: microseconds }) => {
     if (Number(microseconds) / 1000 < since) return [];
     const lines = outputLines(Array.isArray(message) ? Buffer.from(message).toString() : (message ?? ''));
-    const origin = { byManager: pid === '1', isError: Number(priority) <= errorPriority };
+    const origin = {
+      byManager: pid === '1',
+      isError: Number(priority) <= errorPriority,
+      isRoutine: Number(priority) >= infoPriority,
+    };
     return lines.filter(({ text }) => text.trim() !== '').map(({ text }) => ({ text, ...origin }));
   });
 }

@@ -174,3 +174,28 @@ test("a daemon's own log file is quoted if the journal has no error", async (t) 
 test("without any other line, systemd's result is quoted", async (t) => {
   t.equal(journalError(journal(`7 6 old\n1 6 Starting x\n${failed}`)), failed.slice(4));
 });
+
+const expired =
+  '1 6 x.service: Service RestartSec=1s expired, scheduling restart.\n1 6 x.service: Scheduled restart job';
+
+test("systemd's routine lines are not quoted as the cause, in the wording of any version", async (t) => {
+  const exited = 'x.service: Main process exited, code=dumped, status=11/SEGV';
+  const routine = [
+    '1 6 Reloading DNS.\n1 6 Reloaded DNS.',
+    '1 6 x.service: Triggering OnFailure= dependencies.',
+    '1 6 x.service: A wording of the future.',
+    '1 4 x.service: Found left-over process 12 (x)\n1 4 This usually indicates unclean termination of a previous run',
+  ];
+  for (const lines of routine) t.equal(journalError(journal(`${lines}\n1 4 ${exited}\n${failed}\n${expired}`)), exited);
+  const control = '1 5 x.service: Control process exited, code=exited status=1';
+  t.equal(journalError(journal(`7 6 last words\n${control}\n${failed}\n${expired}`)), 'last words');
+  t.equal(journalError(journal(`${control}\n${failed}\n${expired}`)), failed.slice(4));
+  t.equal(journalError(journal(`7 6 shutting down\n1 6 x.service: Succeeded.\n${expired}`)), 'shutting down');
+});
+
+test('a line of systemd with the priority "info" is quoted if it is an error, or if nothing else explains the end', async (t) => {
+  const pidFile = "x.service: Can't open PID file /run/x.pid (yet?) after start: No such file or directory";
+  t.equal(journalError(journal(`1 6 ${pidFile}\n${failed}`)), pidFile);
+  for (const end of ['x.service: Succeeded.', "x.service: Skipped due to 'exec-condition'."])
+    t.equal(journalError(journal(`1 6 ${end}\n${expired}`)), end);
+});
