@@ -2,14 +2,13 @@ import { waitingForLeases } from '../lib/host/storage/storage';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { type MonitoredState, monitoredState, outdatedOutcome, watchServices } from '../lib/services/actions/health';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
-import { repeatsReason } from '../lib/services/faults/notes';
-import { type Running, recallRunning } from '../lib/services/running';
+import { monitorServices } from '../lib/services/monitor/monitor';
+import { monitoredState } from '../lib/services/monitor/processes';
+import { recallRunning } from '../lib/services/running';
 import {
   exceptProblem,
   needsNoXcatd,
-  type RequestedServices,
   requestedForAction,
   serviceListProblem,
   servicesProblem,
@@ -126,41 +125,13 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
   if (context.isProbe)
     await (await import('../lib/services/required/reports.js')).reportServices(state, asked, context);
   if (!state) return { code: ReturnCode.notRunning };
-  const expected = () => monitoredState(recallRunning(context.instance) ?? state, asked, values.database);
-  const problem = await (context.depth < 10
-    ? watchServices(expected, values.critical, context)
-    : watchDeeply(state, expected, asked, values, context));
-  let outcome = problem ?? outdatedOutcome(expected(), context.instance);
-  const missing = (state.missing ?? []).filter(({ name }) => asked.names.includes(name));
-  if (missing.length > 0) {
-    const { withMissing } = await import('../lib/services/required/required-services.js');
-    outcome = withMissing(outcome, missing, context.instance);
-  }
-  return { ...outcome, isLogged: repeatsReason(context.instance, context.depth, outcome.reason) };
-}
-
-/** Depth 10 also sends a request to each service, checks its configuration, maintains the units, and records the services. */
-async function watchDeeply(
-  state: Running,
-  expected: () => MonitoredState,
-  asked: RequestedServices,
-  { critical, database }: Values,
-  context: ActionContext,
-): Promise<Outcome | undefined> {
-  const { withAnswers, xcatdElsewhere } = await import('../lib/services/actions/deep-health.js');
-  const { maintainUnits } = await import('../lib/services/actions/unit-maintenance.js');
-  const { recordServices } = await import('../lib/services/required/reports.js');
-  const { startRepaired, withReviews } = await import('../lib/services/actions/repairs.js');
-  await startRepaired(expected(), context);
-  const problem = await watchServices(expected, critical, context, async (found, known) => {
-    const answered = await withAnswers(found, known, () => isDatabaseSilent(database, context), context.deadline);
-    return withReviews(answered, known, context);
-  });
-  const watched = expected();
-  // As on a single host, new TFTP options wait for a start of xcatd.
-  if (!problem) await maintainUnits({ ...watched, site: state.site }, context);
-  await recordServices(state, asked, context);
-  return problem ?? xcatdElsewhere(context.node, watched, context.deadline);
+  const watch = {
+    expected: () => monitoredState(recallRunning(context.instance) ?? state, asked, values.database),
+    asked,
+    critical: values.critical,
+    isDatabaseSilent: () => isDatabaseSilent(values.database, context),
+  };
+  return monitorServices(watch, context);
 }
 
 /** Whether the database is unresponsive, which would explain why xcatd does not answer. */

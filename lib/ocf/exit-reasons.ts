@@ -132,6 +132,7 @@ const table = {
   'site-changed': degraded,
   'service-stopped': degraded,
   'service-restarting': degraded,
+  'service-unchecked': degraded,
   'make-outdated': degraded,
   'not-visible': { ...transient, cause: 'host or configuration' },
   'dhcp-silent': transient,

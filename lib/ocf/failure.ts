@@ -16,6 +16,8 @@ export class Failure extends Error {
   }
 }
 
+export type Problem = Pick<Failure, 'id' | 'message'>;
+
 /** The one-line text of anything thrown: an Error's message, else the value itself. */
 export function messageOf(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);

@@ -1,3 +1,5 @@
+import type { Deadline } from '../ocf/deadline';
+import type { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { conserver, goconserver } from './consoles';
 import { dhcpd } from './dhcp/dhcpd';
@@ -22,6 +24,16 @@ export function isIndependent(name: ServiceName): boolean {
 
 export function unitsOf(name: ServiceName): string[] {
   return catalogue[name].units();
+}
+
+/** Sends the service's own request, if it has one and the address of the management node is known. */
+export async function askService(
+  name: ServiceName,
+  site: SiteTable,
+  deadline: Deadline,
+  limitMs?: number,
+): Promise<Failure | undefined> {
+  return site.master === '' ? undefined : catalogue[name].ask?.(site, deadline, limitMs);
 }
 
 /** Whether a service belongs to the management node, so that only the cluster starts it and it is disabled at boot. */

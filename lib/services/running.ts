@@ -9,7 +9,6 @@ import type { ActionContext } from '../ocf/agent';
 import { forgetSavedSite, lastSavedSite } from '../role-state/saved-site';
 import { attachedSet } from '../xcat/attached';
 import type { SiteTable } from '../xcat/client';
-import { nodeRecordFile } from '../xcat/records/node-record';
 import type { ServiceName } from './catalogue';
 import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
 
@@ -132,6 +131,7 @@ async function correctedMaster(
   const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
   const directory = attachedSet()?.directory;
   if (master === '' || own.includes(master) || !node || !directory) return undefined;
+  const { nodeRecordFile } = await import('../xcat/records/node-record.js');
   const ip = (await nodeRecordFile(directory, node).read(deadline))?.ip;
   return ip !== undefined && own.includes(ip) ? ip : undefined;
 }
@@ -191,7 +191,8 @@ export function recordAttached(resource: string, places: readonly Attachment[]):
  */
 export function recordStarted(resource: string, name: ServiceName, started: ServiceInstance | undefined): void {
   updateState(resource, ({ services, pendingConfig = [], idle = [] }) => {
-    const now = services.flatMap((one) => (one.name === name ? (started ?? []) : one));
+    const listed = services.flatMap((one) => (one.name === name ? (started ?? []) : one));
+    const now = started && !listed.includes(started) ? [...listed, started] : listed;
     const pids = now.flatMap(({ units }) => units.flatMap(unitProcesses));
     const others = idle.filter((one) => one !== name);
     return {

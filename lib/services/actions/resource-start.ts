@@ -42,7 +42,7 @@ import { installFlushHook } from '../xcatd/flush-hook';
 import { runsTftp, xcatdIsUp } from '../xcatd/service';
 import { cancelGeneration, correctDhcp, generateConfigurations } from './pending-config';
 import { recordWorking } from './review-config';
-import { excuseFailure, type StartConditions, startOrFallBack } from './start-recovery';
+import { excuseFailure, noteKeptEdit, type StartConditions, startOrFallBack } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
 import { serviceContext } from './with-retries';
@@ -216,9 +216,10 @@ export async function finishStart({ context, asked, state, failures, failed, rol
   if (started && roleState) {
     const site = cachedSite()?.site ?? started.site;
     const working = started.services.filter(({ name }) => !failed.has(name) && !started.pendingConfig?.includes(name));
-    await Promise.all(working.map((service) => recordWorking(service, site, roleState))).catch((error: unknown) =>
-      context.log.warning(`the accepted configuration was not saved: ${messageOf(error)}`),
-    );
+    await Promise.all([
+      ...working.map((service) => recordWorking(service, site, roleState)),
+      ...started.services.map((service) => noteKeptEdit(service, site, roleState, context.instance)),
+    ]).catch((error: unknown) => context.log.warning(`the accepted configuration was not saved: ${messageOf(error)}`));
   }
   if (failures.length > 0) throw new Failure('services-failed', failures.join('; '));
   if (started) await recordServices(started, asked, context);
@@ -282,7 +283,7 @@ async function startAll(
   return lost;
 }
 
-/** Starts a service, and records the result. If it has no configuration left to start on, xCAT is to generate one. */
+/** Starts a service, and records the result. If it has no configuration or zone left to start on, xCAT is to generate one. */
 async function startOne(service: NonXcatdService, startup: Startup): Promise<'lost' | undefined> {
   const { options, context, retry, roleState, state, site } = startup;
   const { instance, deadline } = context;
@@ -297,7 +298,7 @@ async function startOne(service: NonXcatdService, startup: Startup): Promise<'lo
     );
   } catch (error) {
     const current = await readConfiguration(service, site, deadline).catch(() => undefined);
-    if (current?.isLost && options.regenerate !== 'never') {
+    if ((current?.isLost || current?.lacksOwnZone) && options.regenerate !== 'never') {
       updateState(instance, ({ pendingConfig = [] }) => ({ pendingConfig: [...pendingConfig, name] }));
       return 'lost';
     }

@@ -16,6 +16,7 @@ import { detachServiceData, notUsedBy, saveServiceDirectories } from '../data/di
 import { roleFiles, saveRoleFiles } from '../data/role-files';
 import { saveTrigger } from '../data/save-state';
 import { forgetNotes } from '../faults/notes';
+import { keepDisabled } from '../monitor/upkeep';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { lastRecorded } from '../required/reports';
 import { forgetSite, type Running, recallRunning, running, updateState } from '../running';
@@ -30,7 +31,6 @@ import {
 } from '../selection';
 import { requestsText, runningRequests } from '../xcatd/requests';
 import { restartedMeanwhile, stopService } from './stop-service';
-import { keepDisabled } from './unit-maintenance';
 import { runWithRetries, type ServiceContext, serviceContext } from './with-retries';
 
 // The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.

@@ -1,22 +1,28 @@
 import { stillRuns } from '../../host/programs/processes';
-import { sharedStorage } from '../../host/storage/storage';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import type { ActionContext } from '../../ocf/agent';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { exitReasons } from '../../ocf/exit-reasons';
+import { messageOf, type Problem } from '../../ocf/failure';
 import { openRoleState, type RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
-import { catalogue } from '../catalogue';
+import { askService, catalogue } from '../catalogue';
 import { readAccepted, saveAccepted } from '../faults/accepted-config';
-import { type Configuration, configurationError, readConfiguration, zoneError } from '../faults/configuration';
+import {
+  type Configuration,
+  checkFiles,
+  isBeingConfigured,
+  type Review,
+  readConfiguration,
+  zoneError,
+} from '../faults/configuration';
 import { clearFailedStarts } from '../faults/failed-starts';
-import { isLoaded } from '../faults/loaded-config';
-import { isTolerable, note, notesOf } from '../faults/notes';
+import { lastLoad } from '../faults/loaded-config';
+import { notesOf, type ServiceNotes } from '../faults/notes';
 import { rejectedZone } from '../faults/shared-fault';
+import { portProblem } from '../monitor/processes';
 import { latestSite, recallRunning, running } from '../running';
 import type { ServiceInstance } from '../selection';
-import { askService } from './deep-health';
-import { portProblem } from './health';
-import { isBeingConfigured } from './restarts';
 
 // Looks at the configuration of a service that works: a good one is saved for a takeover, and a bad edit is reported before a start
 // meets it.
@@ -32,7 +38,7 @@ export async function recordWorking(service: ServiceInstance, site: SiteTable, r
   if (!current) return;
   const isKnown = (await readAccepted(service, roleState))?.digest === current.digest;
   // The server may have been running before the last edit.
-  if (isKnown || !(await configurationError(service, current, roleState.deadline)))
+  if (isKnown || typeof (await checkFiles(current, roleState.deadline)) === 'string')
     await saveAccepted(service, current, roleState);
 }
 
@@ -47,43 +53,35 @@ export async function afterUnitStart(unit: string): Promise<void> {
     if (!(await waitUntil(() => !portProblem(service, site), deadline.within(servingMs)))) return;
     const problem = await askService(service.name, site, deadline, servingMs);
     const roleState = await openRoleState(state.node, deadline);
-    if (roleState && (!problem || isTolerable(problem))) await recordWorking(service, site, roleState);
+    if (roleState && (!problem || exitReasons[problem.id].onlyDegrades)) await recordWorking(service, site, roleState);
   }
 }
 
-/** For the deep monitor. The checkers run only after a change, and until it is accepted. Never throws. */
+/** For the deep monitor. The checkers run only after a change, and until it is accepted. Changes nothing, and never throws. */
 export async function reviewConfiguration(
   service: ServiceInstance,
   site: SiteTable,
   { instance, node, deadline, log }: ActionContext,
-): Promise<Failure | undefined> {
+): Promise<Review | undefined> {
   const { name } = service;
   try {
     const current = await readConfiguration(service, site, deadline);
-    const { reviewed, replaced } = notesOf(instance)[name] ?? {};
-    if (replaced && !(await isStillKept(replaced.kept, deadline))) note(instance, name, { replaced: undefined });
-    if (!current || reviewed === current.digest + current.zoneDigest || isBeingConfigured(name)) return undefined;
-    const problem = await objection(service, current, deadline);
+    const { reviewed, refusal } = notesOf(instance)[name] ?? {};
+    if (!current || reviewed === current.digest + current.zoneDigest || isBeingConfigured(name)) return {};
+    const { isSound, isLoaded, ...review } = await examine(service, current, deadline, refusal);
     // A checker that ran out of time has not accepted anything.
-    if (problem?.id === 'config-invalid' || deadline.passed()) return problem;
+    if (review.objection?.id === 'config-invalid' || deadline.passed()) return review;
     const roleState = await openRoleState(node, deadline);
-    const accepted = roleState && (await readAccepted(service, roleState));
-    const isEdited = accepted !== undefined && accepted.digest !== current.digest;
+    const former = roleState && (await readAccepted(service, roleState));
     // No hook notices a reload. named reloads without a zone that it cannot read, but may not start without it.
-    const isAccepted = !isEdited || (!problem && (await isLoaded(service, current, deadline)));
-    if (roleState && isAccepted) await saveAccepted(service, current, roleState);
-    if (replaced && replaced.digest !== current.digest) note(instance, name, { replaced: undefined });
-    if (isAccepted && !problem) note(instance, name, { reviewed: current.digest + current.zoneDigest });
-    return problem;
+    const isAccepted = former
+      ? former.digest === current.digest || (isLoaded && !review.objection)
+      : isSound || isLoaded;
+    return { ...review, accepted: isAccepted ? current : undefined };
   } catch (error) {
-    log.warning(`the configuration of ${name} was not checked and saved: ${messageOf(error)}`);
+    log.warning(`the configuration of ${name} was not checked: ${messageOf(error)}`);
     return undefined;
   }
-}
-
-async function isStillKept(kept: string, deadline: Deadline): Promise<boolean> {
-  const [kind] = await sharedStorage(kept, deadline).kinds([kept]);
-  return kind !== 'absent';
 }
 
 /** For `status` and `check`: what the service would reject at its next start. Changes nothing, and never throws. */
@@ -91,22 +89,34 @@ export async function pendingRejection(
   service: ServiceInstance,
   site: SiteTable,
   deadline: Deadline,
-): Promise<Failure | undefined> {
+  refusal?: ServiceNotes['refusal'],
+): Promise<Problem | undefined> {
   const current = await readConfiguration(service, site, deadline).catch(() => undefined);
-  return current && objection(service, current, deadline);
+  return current && (await examine(service, current, deadline, refusal)).objection;
 }
 
-async function objection(
+/** Asks the checkers and the journal. `earlier` is a refusal that may have left the part of the journal that is searched. */
+async function examine(
   service: ServiceInstance,
   current: Configuration,
   deadline: Deadline,
-): Promise<Failure | undefined> {
-  if (catalogue[service.name].idleReason?.()) return undefined;
-  const error = await configurationError(service, current, deadline);
+  earlier: ServiceNotes['refusal'],
+): Promise<Review & { readonly isSound: boolean; readonly isLoaded: boolean }> {
+  const { name } = service;
+  const { changedAt } = current;
+  if (catalogue[name].idleReason?.()) return { isSound: true, isLoaded: true };
+  const [checked, load] = await Promise.all([checkFiles(current, deadline), lastLoad(service, current, deadline)]);
+  const isSound = checked === 'accepted';
+  // The checker runs as root, so only the server finds out that it may not read a file. A server that is down has refused no reload.
+  const stillRefused = load !== 'loaded' && earlier?.changedAt === changedAt ? earlier : undefined;
+  const refused = typeof load === 'object' ? { cause: load.refusal, changedAt } : stillRefused;
+  const refusal = unitProcesses(service.units[0] ?? '').length > 0 ? refused : undefined;
+  const error = typeof checked === 'object' ? checked.text : refusal?.cause;
   const zone = error === undefined ? await zoneError(current, deadline) : undefined;
+  const found = { isSound, isLoaded: load === 'loaded' || (load === 'signalled' && isSound), refusal };
+  if ((error ?? zone) === undefined) return found;
   // xCAT's commands leave the files incomplete while they run.
-  if ((error ?? zone) === undefined || isBeingConfigured(service.name)) return undefined;
-  return zone === undefined
-    ? new Failure('config-invalid', `${service.name} would not start: ${error}`)
-    : rejectedZone(zone);
+  if (isBeingConfigured(name)) return { isSound: false, isLoaded: false };
+  const invalid = { id: 'config-invalid', message: `${name} would not start: ${error}` } as const;
+  return { ...found, objection: zone === undefined ? invalid : rejectedZone(zone) };
 }

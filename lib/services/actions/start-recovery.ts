@@ -1,15 +1,24 @@
 import { endRestartLoop, resetUnits } from '../../host/programs/units';
 import { bootId } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
+import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf, succeeds } from '../../ocf/failure';
 import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue } from '../catalogue';
 import { runOnStorage } from '../data/directories';
-import { adaptedFiles, installFiles, keepEdits, readAccepted } from '../faults/accepted-config';
+import {
+  adaptedFiles,
+  forgetKeptEdit,
+  installFiles,
+  keepEdits,
+  readAccepted,
+  readKeptEdit,
+  saveKeptEdit,
+} from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
 import { failedNodes, recordFailedStart } from '../faults/failed-starts';
-import { isSharedFault, note } from '../faults/notes';
+import { note } from '../faults/notes';
 import { failureEverywhere, mayBeShared, sharedFault } from '../faults/shared-fault';
 import { recordStarted } from '../running';
 import type { ServiceInstance } from '../selection';
@@ -67,7 +76,7 @@ async function startOnAccepted(
   { retry, roleState, site, context }: StartConditions,
 ): Promise<ServiceInstance | undefined> {
   const { name, units } = service;
-  const { deadline, log, instance, node } = context;
+  const { deadline, log, node } = context;
   const accepted = roleState && (await readAccepted(service, roleState));
   const current = accepted && (await readConfiguration(service, site, deadline));
   if (!roleState || !accepted || !current || current.digest === accepted.digest) return undefined;
@@ -79,21 +88,32 @@ async function startOnAccepted(
   const where = Object.keys(edits).length > 0 ? `${name}'s edit is kept in ${kept}; it` : name;
   const message = `${where} runs on its last accepted configuration (${cause.replace(`${name} is down: `, '')})`;
   log.warning(`trying the last configuration that ${name} accepted; edited files are kept in ${kept}`);
-  let started: ServiceInstance | undefined;
+  const earlier = await readKeptEdit(name, roleState);
   try {
+    await saveKeptEdit(name, { message, kept }, roleState);
     await resetUnits(units, deadline);
     await installFiles(service, files, roleState);
-    started = await startService(service, site, 'asItIs', { ...retry, retries: 1 });
+    const started = await startService(service, site, 'asItIs', { ...retry, retries: 1 });
+    log.warning(message);
+    return started;
   } catch (error) {
     await installFiles(service, edits, roleState);
+    await (earlier ? saveKeptEdit(name, earlier, roleState) : forgetKeptEdit(name, roleState));
     await runOnStorage(roleState.directory, ['/bin/rm', '-rf', '--', kept], deadline);
     throw error;
   }
-  log.warning(message);
-  note(instance, name, {
-    replaced: { message, kept, digest: (await readConfiguration(service, site, deadline))?.digest },
-  });
-  return started;
+}
+
+/** Has the monitors report an edit that this or an earlier takeover has set aside. @throws Failure `storage-*`. */
+export async function noteKeptEdit(
+  service: ServiceInstance,
+  site: SiteTable,
+  roleState: RoleState,
+  resource: string,
+): Promise<void> {
+  const edit = catalogue[service.name].generator && (await readKeptEdit(service.name, roleState));
+  const current = edit && (await readConfiguration(service, site, roleState.deadline));
+  if (edit) note(resource, service.name, { replaced: { ...edit, digest: current?.digest } });
 }
 
 /** Records a failed start. Returns whether the resource may start all the same, because a failover would not help. Throws system errors. */
@@ -104,7 +124,7 @@ export async function excuseFailure(
 ): Promise<boolean> {
   const { instance, node, deadline, log } = context;
   if (!(error instanceof Failure) || !roleState) return false;
-  let fault = isSharedFault(error) ? error : undefined;
+  let fault = exitReasons[error.id].cause === 'shared data' ? error : undefined;
   if (!fault && mayBeShared(service, error)) {
     if (node) await succeeds(recordFailedStart(service.name, node, roleState));
     fault = await failureEverywhere(service, error, roleState).catch(() => undefined);
@@ -113,7 +133,10 @@ export async function excuseFailure(
   const { id, message } = fault;
   log.warning(`continuing, because a failover would not help: ${message}`);
   note(instance, service.name, { failedAtStart: true });
-  if (service.name === 'xcatd') return true;
+  if (service.name === 'xcatd') {
+    note(instance, service.name, { unanswered: { id, message } });
+    return true;
+  }
   await endRestartLoop(service.units, deadline);
   // Kea's other daemons are monitored only if they are configured.
   const companions = catalogue[service.name].companionUnits?.() ?? [];

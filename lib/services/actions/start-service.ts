@@ -2,16 +2,15 @@ import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit, stopUnit } from '../../host/programs/units';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf } from '../../ocf/failure';
 import { predatesSharedData } from '../../xcat/attached';
 import { make, type SiteTable } from '../../xcat/client';
-import { belongsToRole, catalogue, conflictingUnits, type ServiceName } from '../catalogue';
+import { askService, belongsToRole, catalogue, conflictingUnits, type ServiceName } from '../catalogue';
 import { startDuringRecall } from '../data/delegations';
-import { isTolerable } from '../faults/notes';
+import { portProblem } from '../monitor/processes';
 import type { ServiceInstance } from '../selection';
 import type { ConfigGenerator } from '../service';
-import { askService } from './deep-health';
-import { portProblem } from './health';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
 /** How long a started service may take to bind its ports, and an already running one to answer, ms. */
@@ -164,7 +163,7 @@ async function requireServing(service: NonXcatdService, site: SiteTable, deadlin
   await waitUntil(() => portProblem(service, site) === undefined, deadline.within(visibleLimitMs), 50);
   const answerProblem = async () => {
     const problem = await askService(service.name, site, deadline);
-    return problem && !isTolerable(problem) ? problem : undefined;
+    return problem && !exitReasons[problem.id].onlyDegrades ? problem : undefined;
   };
   const found = portProblem(service, site) ?? catalogue[service.name].problem?.() ?? (await answerProblem());
   if (found) throw new Failure('not-visible', `${service.name} was started, but ${found.message}`);

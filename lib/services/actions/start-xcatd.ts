@@ -8,8 +8,8 @@ import { predatesSharedData } from '../../xcat/attached';
 import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, readTableFile, type SiteTable, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
+import { databaseProblem } from '../xcatd/answers';
 import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
-import { databaseProblem } from './deep-health';
 import { wakeSuspended } from './stop-service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 

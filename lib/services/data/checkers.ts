@@ -5,7 +5,7 @@ import { type CommandResult, failureCause, isInstalled, run } from '../../host/p
 import { withPrivateDirectory } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 
-// Asks a DNS or DHCP server's own checker whether it accepts a configuration. Zone data and leases are not checked.
+// Asks a server's own checker whether it accepts a configuration. Zone data and leases are not checked.
 
 /** The command that checks each server's configuration. The main file is its last argument. */
 const checkers = {
@@ -15,6 +15,7 @@ const checkers = {
   'kea-dhcp6': ['kea-dhcp6', '-t'],
   'kea-dhcp-ddns': ['kea-dhcp-ddns', '-t'],
   'kea-ctrl-agent': ['kea-ctrl-agent', '-t'],
+  conserver: ['conserver', '-S', '-C'],
 } as const;
 
 export type Server = keyof typeof checkers;
@@ -64,16 +65,26 @@ const coverAndRun = `
   }
   exec { $ARGV[0] } @ARGV or exit 127;`;
 
-/**
- * Asks whether the server would reject its configuration with these new texts, without installing them. The checker sees them at their
- * real paths in a mount namespace of its own, so includes, line numbers and AppArmor's rules all apply. Throws system errors.
- */
+/** Asks whether the server would reject its configuration with these new texts, without installing them. Throws system errors. */
 export async function rejectionOfRewrite(
-  { server, path }: ServerFile,
+  main: ServerFile,
   rewritten: ConfigFiles,
   deadline: Deadline,
 ): Promise<Rejection | undefined> {
-  if (rewritten.size === 0 || !isInstalled(checkers[server][0])) return undefined;
+  const verdict = rewritten.size > 0 ? await checkRewrite(main, rewritten, deadline) : undefined;
+  return typeof verdict === 'object' ? verdict : undefined;
+}
+
+/**
+ * The checker sees the new texts at their real paths in a mount namespace of its own, so includes, line numbers and AppArmor's rules all
+ * apply. The paths must exist. Throws system errors.
+ */
+export async function checkRewrite(
+  { server, path }: ServerFile,
+  rewritten: ConfigFiles,
+  deadline: Deadline,
+): Promise<Verdict> {
+  if (!isInstalled(checkers[server][0])) return 'unknown';
   const result = await withPrivateDirectory((directory) => {
     const pairs = [...rewritten].flatMap(([covered, text], index) => {
       const file = join(directory, String(index));
@@ -83,20 +94,24 @@ export async function rejectionOfRewrite(
     const command = ['perl', '-e', coverAndRun, ...pairs, '--', ...checkers[server], path];
     return run('unshare', ['--mount', '--propagation=slave', ...command], { deadline, timeoutMs: checkLimitMs });
   });
-  if (result.code === 127 || result.stderr.startsWith('unshare:')) return undefined;
+  if (result.code === 127 || result.stderr.startsWith('unshare:')) return 'unknown';
   // Kea wants an address on its interface already, but the virtual address starts after the set-up has asked.
-  if (/doesn't have address/.test(result.stderr)) return undefined;
-  const verdict = verdictOf(result, path);
-  return typeof verdict === 'object' ? verdict : undefined;
+  return /doesn't have address/.test(result.stderr) ? 'unknown' : verdictOf(result, path);
 }
 
 export function verdictOf(result: CommandResult, main: string): Verdict {
   if (result.code === 0) return 'accepted';
   // named-checkconf prints its warnings in the form of errors.
   const stdout = result.stdout.replace(/^.*' is (?:deprecated|obsolete).*$/gm, '');
-  const output = `${result.stderr}\n${stdout}`;
+  // conserver's lines begin with the time and the PID, and end with the position.
+  const stderr = result.stderr.replace(/^.*?ERROR: (.*) \[(\/.*:\d+)\]$/gm, '$2: $1');
+  const output = `${stderr}\n${stdout}`;
   // AppArmor confines a checker like its server, but the checker runs as root, which does not own the files.
   if (result.code === undefined || /permission denied|Unable to open file/i.test(output)) return 'unknown';
   const [, file = main, line] = /(?:^|[ (])(\/[^:()\n]+?|^[\w.][^\s:]*)(?::| line )(\d+)[:.]/m.exec(output) ?? [];
-  return { file, line: line === undefined ? undefined : Number(line), cause: failureCause({ ...result, stdout }) };
+  return {
+    file,
+    line: line === undefined ? undefined : Number(line),
+    cause: failureCause({ ...result, stdout, stderr }),
+  };
 }

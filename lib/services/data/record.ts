@@ -52,7 +52,7 @@ export async function writeDataRecord(
 /** For a set-up that is rolled back. @throws Failure `storage-*`. */
 export async function dropDataRecords(roleState: RoleState): Promise<void> {
   for (const name of serviceNames)
-    for (const kind of ['service', 'accepted', 'failed']) await roleState.remove(`${kind}-${name}`);
+    for (const kind of ['service', 'accepted', 'failed', 'kept']) await roleState.remove(`${kind}-${name}`);
 }
 
 /** Returns the unit that xCAT generated a service's configuration for, if any. @throws Failure `storage-*`. */

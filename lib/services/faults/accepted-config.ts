@@ -5,6 +5,7 @@ import { bootId } from '../../host/run-state';
 import { sharedStorage } from '../../host/storage/storage';
 import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
+import type { ServiceName } from '../catalogue';
 import { newKeptDirectory, runOnStorage } from '../data/directories';
 import { afterMove, formerHostsFor } from '../data/peer-addresses';
 import { accountsOf, dataOf, saveServiceFiles } from '../data/record';
@@ -17,9 +18,8 @@ import {
   withRenamedInterfaces,
 } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
-import type { Configuration } from './configuration';
-
-type Files = Configuration['files'];
+import type { Configuration, Files } from './configuration';
+import type { KeptEdit } from './notes';
 
 /** The copy, in the role state, of the last configuration that a service has accepted. */
 export interface AcceptedConfig extends ConfiguredInterfaces, Pick<Configuration, 'files' | 'digest'> {
@@ -89,6 +89,20 @@ export async function keepEdits(
     edits[path] = found;
   }
   return { kept, edits };
+}
+
+// The notice about an edit that a takeover has set aside follows the management node. These functions throw Failure `storage-*`.
+
+export async function readKeptEdit(name: ServiceName, roleState: RoleState): Promise<KeptEdit | undefined> {
+  return withFields<KeptEdit>(await roleState.read(`kept-${name}`), { message: 'string', kept: 'string' });
+}
+
+export function saveKeptEdit(name: ServiceName, edit: KeptEdit, roleState: RoleState): Promise<void> {
+  return roleState.write(`kept-${name}`, edit);
+}
+
+export function forgetKeptEdit(name: ServiceName, roleState: RoleState): Promise<void> {
+  return roleState.remove(`kept-${name}`);
 }
 
 /** Replaces configuration files of a service, each atomically. @throws Failure `storage-*`; system errors. */

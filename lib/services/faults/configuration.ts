@@ -1,44 +1,42 @@
 import { createHash } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { decodeLossless } from '../../host/files/lossless-text';
 import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
+import { findProcesses } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { notAttached } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { attempt, type Problem } from '../../ocf/failure';
 import { attachedSet, currentAttachments } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
-import { catalogue } from '../catalogue';
+import { catalogue, type ServiceName } from '../catalogue';
 import { conserverFile } from '../consoles';
-import {
-  checkConfiguration,
-  configurationFiles,
-  type Server,
-  type ServerFile,
-  type Verdict,
-  verdictOf,
-} from '../data/checkers';
+import { checkConfiguration, configurationFiles, type Server, type ServerFile } from '../data/checkers';
 import { iscConfigurations } from '../dhcp/isc-conf';
 import { kea } from '../dhcp/kea';
 import { namedConfigurations } from '../dns/main-files';
 import { readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
 import { running } from '../running';
 import type { ServiceInstance } from '../selection';
+import { isGeneratedByXcat } from '../service';
+import type { ServiceNotes } from './notes';
+
+/** The texts of files by path. */
+export type Files = Readonly<Record<string, string>>;
 
 /** The files that configure a service and follow the active node. Leases and zone data are not among them. */
 export interface Configuration {
-  /** The texts by path. */
-  readonly files: Readonly<Record<string, string>>;
+  readonly files: Files;
   readonly digest: string;
   /** When the last of the files changed, in ms since the epoch. */
   readonly changedAt: number;
-  /** The main file of each DNS or DHCP daemon. */
+  /** The main file of each daemon that has a checker. */
   readonly mainFiles: readonly ServerFile[];
   /** The service's main file is missing or empty, as after an xCAT command that was cut off. */
   readonly isLost: boolean;
@@ -46,6 +44,18 @@ export interface Configuration {
   readonly zoneDigest: string;
   /** A zone file outside the shared data is missing. The other host may have it. */
   readonly lacksLocalZone: boolean;
+  /** The file that makedns writes for site.domain is missing or empty, as after a `makedns -n` that was cut off. */
+  readonly lacksOwnZone: boolean;
+  /** The files and directories that follow the active node. */
+  readonly following: readonly string[];
+}
+
+/** What the deep monitor has found out about the configuration of a service that works. */
+export interface Review {
+  readonly objection?: Problem | undefined;
+  readonly refusal?: ServiceNotes['refusal'];
+  /** The configuration, if the server has accepted it and it has changed since the last review. */
+  readonly accepted?: Configuration | undefined;
 }
 
 const limitMs = 15_000;
@@ -94,14 +104,18 @@ export function serveConfiguration(request: string): string {
   for (const [path, text] of texts)
     if (text !== undefined && isBelow(path, following)) files[path] = decodeLossless(Buffer.from(text, 'latin1'));
   const zones = service.name === 'named' ? (attempt(() => zoneFiles(site)) ?? []) : [];
+  const sharedZones = zones.filter((path) => isBelow(path, following));
+  const mainText = texts.get(mainFiles[0]?.path ?? others[0] ?? '');
   return JSON.stringify({
     files,
     digest: digestOf(files),
     changedAt: Math.max(0, ...Object.keys(files).map((path) => statSync(path).ctimeMs)),
     mainFiles,
-    isLost: !texts.get(mainFiles[0]?.path ?? others[0] ?? ''),
+    isLost: !mainText,
     zoneDigest: digestOf(zones.map((path) => attempt(() => statSync(path).ctimeMs))),
     lacksLocalZone: zones.some((path) => !isBelow(path, following) && !existsSync(path)),
+    lacksOwnZone: lacksOwnZone(sharedZones, site, mainText),
+    following,
   } satisfies Configuration);
 }
 
@@ -109,6 +123,7 @@ function mainFilesOf(service: ServiceInstance, site: SiteTable): ServerFile[] {
   const firstOf = (paths: readonly string[]) => paths.find((path) => existsSync(path)) ?? paths[0] ?? '';
   if (service.name === 'named') return [{ server: 'named', path: firstOf(namedConfigurations(site)) }];
   if (isIscDhcpd(service)) return [{ server: 'dhcpd', path: firstOf(iscConfigurations) }];
+  if (service.name === 'conserver') return [{ server: 'conserver', path: conserverFile }];
   if (service.name !== 'dhcpd') return [];
   const inUse = [...service.units.slice(0, 1), ...kea.companionUnits()];
   return kea.files
@@ -133,33 +148,47 @@ function zoneFiles(site: SiteTable): string[] {
   return [...zones.flatMap(({ file }) => file ?? []), ...zoneIncludes(zones, files)];
 }
 
+/** `makedns -n` deletes every db.* file first. In a configuration of the site's own, a single missing file is another mistake. */
+function lacksOwnZone(zones: readonly string[], { domain }: SiteTable, mainText: string | undefined): boolean {
+  const isLost = (path: string) => !statSync(path, { throwIfNoEntry: false })?.size;
+  const own = zones.find((path) => basename(path) === `db.${domain}`);
+  if (own === undefined || !isLost(own)) return false;
+  return isGeneratedByXcat(mainText) || zones.filter((path) => path.startsWith(`${dirname(own)}/db.`)).every(isLost);
+}
+
 function digestOf(value: object): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex');
 }
 
-/** Returns why the service's own checker rejects a configuration, with the file and the line. Undefined if it does not, or cannot tell. */
-export async function configurationError(
-  { name }: ServiceInstance,
-  { mainFiles, isLost }: Configuration,
-  deadline: Deadline,
-): Promise<string | undefined> {
-  if (isLost) return 'its configuration file is missing or empty';
-  const verdicts = await Promise.all(
-    name === 'conserver' ? [checkConserver(deadline)] : mainFiles.map((main) => checkConfiguration(main, deadline)),
-  );
-  const rejection = verdicts.find((verdict) => typeof verdict === 'object');
-  if (!rejection) return undefined;
-  const { file, line, cause } = rejection;
-  // The position comes first, because Pacemaker keeps only 128 characters.
-  const text = cause.replace(/^Syntax check failed with: /, '');
-  return text.startsWith(file) ? text : `${file}${line === undefined ? '' : `:${line}`}: ${text}`;
+/** A checker's objection to the configuration that begins with `main`, with the file and the line. */
+export interface ConfigError {
+  readonly text: string;
+  readonly main?: ServerFile;
+  readonly line?: number | undefined;
 }
 
-async function checkConserver(deadline: Deadline): Promise<Verdict> {
-  const result = await run('conserver', ['-S', '-C', conserverFile], { deadline, timeoutMs: limitMs });
-  // Its lines begin with the time and the PID, and end with the position.
-  const stderr = result.stderr.replace(/^.*?ERROR: (.*) \[(\/.*:\d+)\]$/gm, '$2: $1');
-  return verdictOf({ ...result, stderr }, conserverFile);
+/** Asks the service's own checkers. `unknown`: one of them could not tell. */
+export async function checkFiles(
+  { mainFiles, isLost }: Configuration,
+  deadline: Deadline,
+): Promise<'accepted' | 'unknown' | ConfigError> {
+  if (isLost) return { text: 'its configuration file is missing or empty' };
+  const verdicts = await Promise.all(mainFiles.map((main) => checkConfiguration(main, deadline)));
+  for (const [index, main] of mainFiles.entries()) {
+    const verdict = verdicts[index];
+    if (typeof verdict !== 'object') continue;
+    const { file, line } = verdict;
+    // The position comes first, because Pacemaker keeps only 128 characters.
+    const cause = verdict.cause.replace(/^Syntax check failed with: /, '');
+    return { main, line, text: cause.startsWith(file) ? cause : `${file}${line ? `:${line}` : ''}: ${cause}` };
+  }
+  return verdicts.includes('unknown') ? 'unknown' : 'accepted';
+}
+
+/** Whether xcatd is running the command that writes a service's configuration. */
+export function isBeingConfigured(name: ServiceName): boolean {
+  const commands = catalogue[name].generator?.before.map(([command]) => command) ?? [];
+  return commands.some((command) => findProcesses((words) => words.startsWith(`xcatd SSL: ${command}`)).length > 0);
 }
 
 /** Returns why named cannot load one of its zones, if so. */

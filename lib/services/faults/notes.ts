@@ -1,15 +1,14 @@
 import { ResourceMemory } from '../../host/run-state';
-import { exitReasons } from '../../ocf/exit-reasons';
-import { attempt, type Failure } from '../../ocf/failure';
+import { attempt, type Problem } from '../../ocf/failure';
 import type { ServiceName } from '../catalogue';
 
 // What a resource's actions have found out about its services, so that a monitor of depth 0 need not run a program to report it again.
 
-export type Problem = Pick<Failure, 'id' | 'message'>;
-
 export interface ServiceNotes {
   /** The fault of the shared data, or the deliberate stop, that keeps the service down. */
   readonly down?: Problem | undefined;
+  /** The verdict on the last request, if that failed. */
+  readonly unanswered?: Problem | undefined;
   /** When a monitor first gave up waiting for its restart, in seconds after boot. */
   readonly restartingSince?: number | undefined;
   /** systemd's count of its restarts when a monitor found it crashed, `at` seconds after boot. */
@@ -18,10 +17,16 @@ export interface ServiceNotes {
   readonly failedAtStart?: boolean | undefined;
   /** The digest of the configuration and zone files that last passed their checks. */
   readonly reviewed?: string | undefined;
-  /** The start has set an edit aside in `kept`. `digest` is that of the configuration that replaced it. */
-  readonly replaced?:
-    | { readonly message: string; readonly kept: string; readonly digest: string | undefined }
-    | undefined;
+  /** Why the server refused to reload the files that were last changed at `changedAt`. */
+  readonly refusal?: { readonly cause: string; readonly changedAt: number } | undefined;
+  /** A takeover has set an edit aside. `digest` is that of the configuration on which the service has started here. */
+  readonly replaced?: (KeptEdit & { readonly digest: string | undefined }) | undefined;
+}
+
+/** The notice about an edit that is kept in the directory `kept`. */
+export interface KeptEdit {
+  readonly message: string;
+  readonly kept: string;
 }
 
 type Notes = Readonly<Partial<Record<ServiceName, ServiceNotes>>> & {
@@ -38,7 +43,9 @@ export function notesOf(resource: string): Notes {
 /** Never throws: on a full /run, the next monitor finds out again. */
 export function note(resource: string, name: ServiceName, change: ServiceNotes): void {
   const notes = notesOf(resource);
-  attempt(() => memory.remember(resource, { ...notes, [name]: { ...notes[name], ...change } }));
+  const changed = { ...notes[name], ...change };
+  if (JSON.stringify(changed) !== JSON.stringify(notes[name] ?? {}))
+    attempt(() => memory.remember(resource, { ...notes, [name]: changed }));
 }
 
 /** Records a monitor's reason, and returns whether its previous run gave the same. Never throws. */
@@ -51,14 +58,4 @@ export function repeatsReason(resource: string, depth: number, reason: string | 
 
 export function forgetNotes(resource: string): void {
   memory.forget(resource);
-}
-
-/** Whether a problem is one of those that shared-fault.ts finds. */
-export function isSharedFault({ id }: Problem): boolean {
-  return exitReasons[id].cause === 'shared data';
-}
-
-/** Whether neither a restart nor a failover would solve a problem, so that it only makes the resource degraded. */
-export function isTolerable({ id }: Problem): boolean {
-  return exitReasons[id].onlyDegrades;
 }

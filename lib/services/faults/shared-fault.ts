@@ -1,17 +1,30 @@
-import { dirname, join } from 'node:path';
+import { basename } from 'node:path';
+import { tokensIn } from '../../host/files/config-tokens';
+import { encodeLossless } from '../../host/files/lossless-text';
+import { isBelow } from '../../host/files/paths';
 import { lastRunText } from '../../host/programs/unit-log';
 import { sharedStorage } from '../../host/storage/storage';
-import type { Deadline } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
-import { Failure } from '../../ocf/failure';
+import { Failure, type Problem } from '../../ocf/failure';
+import { corosyncNodes } from '../../pacemaker/corosync';
 import type { RoleState } from '../../role-state/role-state';
-import { readTableFile, type SiteTable } from '../../xcat/client';
+import type { SiteTable } from '../../xcat/client';
+import { nodeRecordFile } from '../../xcat/records/node-record';
+import { checkRewrite } from '../data/checkers';
 import { interfacesHere } from '../dhcp/interface-names';
 import { unusableInterfaces } from '../dhcp/unusable-interfaces';
 import type { ServiceInstance } from '../selection';
-import { policyObstacle } from '../xcatd/policy';
-import { readAccepted } from './accepted-config';
-import { type Configuration, configurationError, isIscDhcpd, readConfiguration, zoneError } from './configuration';
+import { xcatdFault } from '../xcatd/faults';
+import { adaptedFiles, readAccepted } from './accepted-config';
+import {
+  type ConfigError,
+  type Configuration,
+  checkFiles,
+  type Files,
+  isIscDhcpd,
+  readConfiguration,
+  zoneError,
+} from './configuration';
 import { failedNodes } from './failed-starts';
 
 // Tells a fault of the shared data, which no restart or failover can cure, from a fault of this host. Starts and monitors both ask here.
@@ -20,19 +33,19 @@ import { failedNodes } from './failed-starts';
 /** How a bad zone shows: in named's answer, or in the check with which Red Hat's unit refuses to start. */
 const badZone = /SERVFAIL|^\S+\/\S+\/IN: /m;
 /** A checker's complaint about a file, library or interface that the other host may have. */
-const missingHere = /not found|No such file|Can't open|doesn't exist|not present|hooks? librar/i;
+const missingHere = /not found|No such file|Can't open|doesn't (exist|have address)|not present|hooks? librar/i;
 
 /** Returns the fault of the shared data that explains a service's problem, or undefined if the host may be at fault. Never throws. */
 export async function sharedFault(
   service: ServiceInstance,
-  problem: Failure,
+  problem: Problem,
   site: SiteTable,
   roleState: RoleState | undefined,
 ): Promise<Failure | undefined> {
   if (!roleState) return undefined;
   try {
     const fault = await (service.name === 'xcatd'
-      ? xcatdFault(problem, roleState)
+      ? xcatdFault(problem, site, roleState)
       : configurationFault(service, problem, site, roleState));
     return fault ?? (await failureEverywhere(service, problem, roleState));
   } catch {
@@ -43,38 +56,92 @@ export async function sharedFault(
 
 async function configurationFault(
   service: ServiceInstance,
-  problem: Failure,
+  problem: Problem,
   site: SiteTable,
   roleState: RoleState,
 ): Promise<Failure | undefined> {
   const { deadline } = roleState;
-  const current =
-    exitReasons[problem.id].cause === 'host or configuration'
-      ? await readConfiguration(service, site, deadline)
-      : undefined;
+  const mayBeConfig = exitReasons[problem.id].cause === 'host or configuration';
+  const current = mayBeConfig && (await readConfiguration(service, site, deadline));
   if (!current) return undefined;
   const accepted = await readAccepted(service, roleState);
   // With nothing to lose, a restart has xCAT generate the configuration.
   if (current.isLost && !accepted) return undefined;
+  const checked = await checkFiles(current, deadline);
   const isEdited = accepted !== undefined && accepted.digest !== current.digest;
-  const error = await configurationError(service, current, deadline);
-  // If a server has accepted these very files, it is this host that differs.
-  if (error !== undefined)
-    return isEdited || !(accepted || missingHere.test(error)) ? rejectedConfig(service, error) : undefined;
-  const deafness = isEdited ? wrongInterfaces(service, current, problem) : undefined;
-  if (deafness !== undefined) return rejectedConfig(service, deafness);
+  const former = isEdited ? await adaptedFiles(service, accepted, site, roleState) : undefined;
+  if (typeof checked === 'object') {
+    // If a server has accepted these very files, it is this host that differs.
+    const isMistake = (isEdited || !accepted) && (await isEditRejected(checked, current, former, roleState));
+    return isMistake ? rejectedConfig(service, checked.text) : undefined;
+  }
+  const deafness = former && wrongInterfaces(service, current.files, former, problem);
+  if (deafness !== undefined && !(await namesPeerInterface(deafness, roleState)))
+    return rejectedConfig(service, deafness);
   if (service.name !== 'named') return undefined;
   const isZone = badZone.test(problem.message) || badZone.test(await lastRunText(service.units[0] ?? '', deadline));
   const zone = isZone ? await zoneError(current, deadline) : undefined;
   return zone === undefined || (current.lacksLocalZone && missingHere.test(zone)) ? undefined : rejectedZone(zone);
 }
 
-/** Returns the sign that a configuration names the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */
-function wrongInterfaces(service: ServiceInstance, { files }: Configuration, { message }: Failure): string | undefined {
+/**
+ * Whether a checker's objection is due to an edit, and would be the same on the other host. `former` has the accepted files, if there are
+ * any. A host usually breaks at a restart, and restarts follow edits, so the checker has to pass those on this host.
+ */
+async function isEditRejected(
+  { text, main, line }: ConfigError,
+  { files, following }: Configuration,
+  former: Files | undefined,
+  roleState: RoleState,
+): Promise<boolean> {
+  // The file is missing or empty.
+  if (!main) return true;
+  const namesLocalFile = text.match(/(?<![\w/.])\/[^\s:'"(),]+/g)?.some((path) => !isBelow(path, following));
+  if ((namesLocalFile && missingHere.test(text)) || (await namesPeerInterface(text, roleState))) return false;
+  // The best evidence if the accepted text cannot be checked: a checker that cannot run here names no line.
+  const isTypo = line !== undefined && !missingHere.test(text);
+  if (!former || !(main.path in former)) return isTypo;
+  const changed = Object.entries(former).filter(([path, was]) => files[path] !== was);
+  const kinds = await sharedStorage(roleState.directory, roleState.deadline).kinds(changed.map(([path]) => path));
+  // A deleted file cannot be covered with its former text, but a checker that misses it has run.
+  const deleted = changed.filter((_file, index) => kinds[index] === 'absent').map(([path]) => path);
+  if (deleted.some((path) => text.includes(basename(path)))) return true;
+  const texts = changed
+    .filter(([path]) => !deleted.includes(path))
+    .map(([path, was]) => [path, encodeLossless(was).toString('latin1')] as const);
+  const verdict = await checkRewrite(main, new Map(texts), roleState.deadline);
+  return verdict === 'accepted' || (verdict === 'unknown' && isTypo);
+}
+
+/** Whether a message names an interface that this host lacks and another one has. */
+async function namesPeerInterface(message: string, { directory, deadline }: RoleState): Promise<boolean> {
+  const { names } = interfacesHere();
+  const words = message.split(/[\s'",;()]+/).filter((word) => !names.includes(word));
+  const records = await Promise.all(
+    corosyncNodes().map(({ name = '' }) => nodeRecordFile(directory, name).read(deadline)),
+  );
+  return records.some((record) => record?.addresses?.some(({ nic }) => words.includes(nic)));
+}
+
+/** Returns the sign that an edit has named the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */
+function wrongInterfaces(
+  service: ServiceInstance,
+  files: Files,
+  former: Files,
+  { message }: Problem,
+): string | undefined {
   const sign = isIscDhcpd(service)
-    ? unusableInterfaces(files, interfacesHere())
-    : /(no process listens|does not listen) on .*/.exec(message)?.[0];
-  return sign && `${sign}; check ${service.name === 'dhcpd' ? 'site.dhcpinterfaces' : 'its configuration'}`;
+    ? !unusableInterfaces(former, interfacesHere()) && unusableInterfaces(files, interfacesHere())
+    : listenSettings(former) !== listenSettings(files) &&
+      /(no process listens|does not listen) on .*/.exec(message)?.[0];
+  const advice = service.name === 'dhcpd' ? 'site.dhcpinterfaces' : 'its configuration';
+  return sign && Object.keys(former).length > 0 ? `${sign}; check ${advice}` : undefined;
+}
+
+/** The parts of a configuration that say where the server listens, without comments. */
+function listenSettings(files: Files): string {
+  const words = Object.values(files).flatMap((content) => Array.from(tokensIn(content), ({ text }) => text));
+  return String(words.join(' ').match(/(listen-on|"interfaces-config")[^}]*|port\W+\d+/g));
 }
 
 function rejectedConfig({ name }: ServiceInstance, cause: string): Failure {
@@ -85,36 +152,10 @@ export function rejectedZone(cause: string): Failure {
   return new Failure('zone-rejected', `named cannot load a zone: ${cause}`);
 }
 
-async function xcatdFault({ id }: Failure, roleState: RoleState): Promise<Failure | undefined> {
-  if (id === 'xcatd-denies') return policyFault(roleState.deadline);
-  return id === 'xcatd-certificates' ? missingCertificate(roleState) : undefined;
-}
-
-async function missingCertificate({ directory, deadline }: RoleState): Promise<Failure | undefined> {
-  for (const file of ['/root/.xcat/client-cred.pem', '/etc/xcat/cert/server-cred.pem']) {
-    const paths = [file, join(dirname(file), 'ca.pem')];
-    const kinds = await sharedStorage(directory, deadline).kinds(paths.map((path) => directory + path));
-    const missing = paths.filter((_path, index) => kinds[index] === 'absent');
-    // If both are gone, something may be mounted over their directory on this host.
-    if (missing.length === 1)
-      return new Failure('certificate-missing', `${missing[0]} is missing, so xcatd refuses root's requests`);
-  }
-  return undefined;
-}
-
-/** xcatd gives the same answer when it has lost its database, so the table is read without xcatd. */
-async function policyFault(deadline: Deadline): Promise<Failure | undefined> {
-  const rules = await readTableFile('policy', deadline);
-  // Without the database, every table looks empty.
-  if (rules.length === 0 && (await readTableFile('site', deadline)).length === 0) return undefined;
-  const obstacle = policyObstacle(rules);
-  return obstacle === undefined ? undefined : new Failure('policy-denies', obstacle);
-}
-
 /** Returns a fault if the service has failed to start on two nodes since it last worked. @throws Failure `storage-*`. */
 export async function failureEverywhere(
   service: ServiceInstance,
-  problem: Failure,
+  problem: Problem,
   roleState: RoleState,
 ): Promise<Failure | undefined> {
   const nodes = mayBeShared(service, problem) ? await failedNodes(service.name, roleState) : [];
@@ -123,6 +164,6 @@ export async function failureEverywhere(
 }
 
 /** Whether a failure counts towards `fails-everywhere`. An xcatd that does not run always fails: its resource has no use without it. */
-export function mayBeShared({ name }: ServiceInstance, { id }: Failure): boolean {
+export function mayBeShared({ name }: ServiceInstance, { id }: Problem): boolean {
   return name === 'xcatd' ? id === 'xcatd-certificates' : !id.startsWith('storage-');
 }

@@ -7,7 +7,7 @@ import { wordsOf } from '../../ocf/parameters';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { type Attribute, attributeOf, nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
 import { openRoleState } from '../../role-state/role-state';
-import { catalogue, isIndependent, serviceNames, unitsOf } from '../catalogue';
+import { catalogue, isIndependent, serviceNames } from '../catalogue';
 import { programOf } from '../packages';
 import type { Running } from '../running';
 import type { RequestedServices, RequiredService } from '../selection';
@@ -62,20 +62,13 @@ export function runningOn(node: string, resource: string, deadline: Deadline): P
 }
 
 function servicesOf(known: Running, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
-  const { services, idle = [], pendingConfig = [], missing = [] } = known;
+  const { services, pendingConfig = [], missing = [] } = known;
   const hasProcess = (unit: string) => unitProcesses(unit).length > 0;
   const started = services.map(({ name, units: [unit = ''] }) => ({ name, unit }));
-  // A console server that had nothing to do at the start is started by xCAT when the first console is defined.
-  const later = idle.flatMap((name) =>
-    unitsOf(name)
-      .filter(hasProcess)
-      .slice(0, 1)
-      .map((unit) => ({ name, unit })),
-  );
   const isAsked = ({ name }: RequiredService) => asked.names.includes(name) && isIndependent(name);
   const runs = ({ name, unit }: RequiredService) =>
     pendingConfig.includes(name) || catalogue[name].inKernel || hasProcess(unit);
-  const own = [...started, ...later].filter(isAsked);
+  const own = started.filter(isAsked);
   // Kea's DDNS server is a package of its own, which the next node needs too.
   const beside = services.flatMap(({ name, units }) =>
     name === 'dhcpd' ? units.slice(1).flatMap((unit) => (programOf(unit) ? [{ name, unit }] : [])) : [],

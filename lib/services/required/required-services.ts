@@ -1,6 +1,4 @@
 import { withFields } from '../../host/files/json';
-import type { Outcome } from '../../ocf/agent';
-import { ReturnCode } from '../../ocf/return-codes';
 import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from '../catalogue';
@@ -100,10 +98,4 @@ export function missingReason(missing: readonly RequiredService[], resource: str
     return `${packagesText(missing)}: installed after the start; ${restart}`;
   }
   return `not installed on this node: ${packagesText(missing)}; install and ${restart}, or add to its parameter except`;
-}
-
-/** Makes the result of a monitor "degraded" where services are missing. They come first: Pacemaker keeps 128 characters of a reason. */
-export function withMissing(outcome: Outcome, missing: readonly RequiredService[], resource: string): Outcome {
-  const reason = [missingReason(missing, resource), outcome.reason ?? []].flat().join('; ');
-  return { code: ReturnCode.degraded, id: 'service-missing', reason };
 }

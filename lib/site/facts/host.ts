@@ -20,10 +20,10 @@ import { freeSpace } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
-import { serviceProblem } from '../../services/actions/health';
 import { pendingRejection } from '../../services/actions/review-config';
 import { catalogue } from '../../services/catalogue';
 import { notesOf } from '../../services/faults/notes';
+import { currentServices, serviceProblem } from '../../services/monitor/processes';
 import { roleIsExported } from '../../services/nfs/service';
 import { latestSite, type Running, running } from '../../services/running';
 import { ownedUnitNames } from '../../services/selection';
@@ -217,20 +217,21 @@ export function nameFacts(settings: Settings | undefined) {
 
 const checkersMs = 20_000;
 
-/** The services that xcat-services has started on this node, each with any problem that /proc or its checker shows. */
+/** The services that xcat-services has started on this node, each with any problem that /proc, its checker or the last request shows. */
 export async function serviceFacts() {
   const listening = listeningPorts();
   const deadline = Deadline.in(checkersMs);
   const factsOf = (resource: string, known: Running) => {
     const site = latestSite(known);
-    const own = known.services.filter(({ name }) => !catalogue[name].externalReason?.(site));
-    return own.map(async (service) => {
+    return currentServices(known).map(async (service) => {
       const { name, units } = service;
       const loss = serviceProblem(service, { ...known, site }, listening);
-      const { down, replaced } = notesOf(resource)[name] ?? {};
-      const rejection = loss && down ? down : await pendingRejection(service, site, deadline);
+      const { down, unanswered, refusal, replaced } = notesOf(resource)[name] ?? {};
+      const rejection = loss && down ? down : await pendingRejection(service, site, deadline, refusal);
       // Until a monitor has found the cause of a loss, both are shown.
-      const problems = [down ? undefined : loss, rejection].flatMap((one) => one?.message ?? []);
+      const problems = [down ? undefined : loss, rejection ?? (loss ? undefined : unanswered)].flatMap(
+        (one) => one?.message ?? [],
+      );
       return { name, units, problem: problems.join('; ') || undefined, ...(replaced && { notice: replaced.message }) };
     });
   };

@@ -8,7 +8,7 @@ import { roleStateIn } from '../../../lib/role-state/role-state';
 import { recordWorking, reviewConfiguration } from '../../../lib/services/actions/review-config';
 import { startOrFallBack } from '../../../lib/services/actions/start-recovery';
 import type { ServiceContext } from '../../../lib/services/actions/with-retries';
-import { readAccepted } from '../../../lib/services/faults/accepted-config';
+import { readAccepted, saveAccepted } from '../../../lib/services/faults/accepted-config';
 import { running } from '../../../lib/services/running';
 import { unknownSite as site } from '../../../lib/xcat/client';
 import { machine } from './machine';
@@ -60,7 +60,8 @@ async function node(t: Test, file = '/etc/named.conf') {
     text,
     edit: (content: string) => writeFileSync(file, content),
     acceptedAfterReview: async () => {
-      await reviewConfiguration(named, site, context);
+      const { accepted } = (await reviewConfiguration(named, site, context)) ?? {};
+      if (accepted) await saveAccepted(named, accepted, roleState);
       return (await readAccepted(named, roleState))?.files[file];
     },
     takeOver: async () => {

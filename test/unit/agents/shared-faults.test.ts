@@ -324,3 +324,31 @@ test('status names the bad line of a stopped server before any monitor, and the 
   await takeOver();
   t.match((await facts())?.notice, /kept in \/shared\/.*conserver\.cf:4/);
 });
+
+test('a service that a restart leaves no time to ask is not reported as healthy', async (t) => {
+  const { mn1, world, run } = await node(t);
+  mn1.systemd.end('apache2');
+  let polls = 0;
+  // The restart takes 45 s of the monitor's time.
+  t.intercept(world, 'unitState', {
+    get: () => {
+      if (++polls < 150) return 'ActiveState=deactivating\nJob=7\n';
+      mn1.systemd.systemctl(['start', 'apache2'], '');
+      return '';
+    },
+  });
+  const slow = { ...agent, definition: { ...agent.definition, actions: [{ name: 'monitor', timeout: 60 }] } };
+  t.match(await mn1.run(slow, 'monitor', {}, 10), { code: 190, reason: /^\[service-unchecked\] http/ });
+  t.strictSame(await run('monitor', 10), success);
+});
+
+test('status shows a request that has failed, until one is answered', async (t) => {
+  const { world, run } = await node(t);
+  const problem = async () => (await serviceFacts()).find(({ name }) => name === 'xcatd')?.problem;
+  Object.assign(world, { lsxcatd: denial, rule: 'deny' });
+  for (const depth of [10, 0] as const) await run('monitor', depth);
+  t.match(await problem(), /^rule 1 /);
+  world.lsxcatd = 'dbengine=SQLite\n';
+  await run('monitor', 10);
+  t.equal(await problem(), undefined);
+});

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { databaseProblem } from '../../../../lib/services/actions/deep-health';
+import { databaseProblem } from '../../../../lib/services/xcatd/answers';
 import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
 
 function problem(engine: string, host: string | undefined, cfgloc: string, database: string) {

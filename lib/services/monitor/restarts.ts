@@ -1,9 +1,9 @@
 import { uptimeSeconds } from '../../host/clock';
-import { findProcesses } from '../../host/programs/processes';
 import { unitActivity } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
-import type { Failure } from '../../ocf/failure';
-import { catalogue, type ServiceName } from '../catalogue';
+import type { Problem } from '../../ocf/failure';
+import type { ServiceName } from '../catalogue';
+import { isBeingConfigured } from '../faults/configuration';
 import { note, notesOf } from '../faults/notes';
 import type { ServiceInstance } from '../selection';
 import { xcatdIsStarting } from '../xcatd/service';
@@ -16,31 +16,40 @@ const pollMs = 300;
 /** This many automatic restarts within this time are a crash loop. */
 const crashLoop = { restarts: 4, seconds: 60 };
 
+/** `over`: the service should be checked again. `unfinished`: a deliberate restart outlasts the monitor. `looping`: it keeps crashing. */
+type Restart = 'none' | 'over' | 'unfinished' | 'looping';
+
 /**
- * Waits while a service is being restarted. Its problem was found after `since`, in seconds after boot. `isFutile` is asked whenever
- * systemd is about to retry a start. Returns `over` if the service should be checked again, `unfinished` if a deliberate restart outlasts
- * the monitor, `looping` if the service keeps crashing, and `none` if no restart explains the problem.
+ * Waits while a service is being restarted. Its problem was found after `since`, in seconds after boot. Whenever systemd is about to retry
+ * a start, `findFault` is asked for a reason why that is futile, which ends the wait.
  */
 export async function awaitRestart(
   { name, units }: ServiceInstance,
-  problem: Failure,
   since: number,
-  isFutile: () => Promise<boolean>,
+  findFault: () => Promise<Problem | undefined>,
   { instance, deadline }: ActionContext,
-): Promise<'none' | 'over' | 'unfinished' | 'looping'> {
-  if (['xcatd-hung', 'service-hung'].includes(problem.id)) return 'none';
+): Promise<{ readonly restart: Restart; readonly fault?: Problem }> {
   const patience = deadline.reserving(finalCheckMs);
   for (let hasWaited = false; ; hasWaited = true) {
     const after = hasWaited || patience.passed() ? Number.POSITIVE_INFINITY : since;
     const { isChanging, isStopped, hasCrashed, restarts } = await unitActivity(units, after, deadline);
     // makedns -n keeps named stopped while it writes the zones.
     const isUnderWay = isChanging || (name === 'xcatd' ? xcatdIsStarting(after) : isStopped && isBeingConfigured(name));
-    if (!isUnderWay) return hasWaited ? 'over' : 'none';
-    if (isChanging && hasCrashed && isCrashLoop(instance, name, restarts)) return 'looping';
-    if (isChanging && hasCrashed && (patience.passed() || (await isFutile()))) return 'none';
-    if (patience.passed()) return 'unfinished';
+    if (!isUnderWay) return { restart: hasWaited ? 'over' : 'none' };
+    const isRetried = isChanging && hasCrashed;
+    if (isRetried && isCrashLoop(instance, name, restarts)) return { restart: 'looping' };
+    if (patience.passed()) return { restart: isRetried ? 'none' : 'unfinished' };
+    const fault = isRetried && (await findFault());
+    if (fault) return { restart: 'none', fault };
     await patience.sleep(pollMs);
   }
+}
+
+/** Returns for how long a restart has been under way, in seconds. The first call starts the count at `since`. */
+export function restartSeconds(resource: string, name: ServiceName, since: number): number {
+  const { restartingSince = since } = notesOf(resource)[name] ?? {};
+  note(resource, name, { restartingSince });
+  return uptimeSeconds() - restartingSince;
 }
 
 /** Counts across monitors, because a service that comes up between its crashes passes some of them. */
@@ -51,10 +60,4 @@ function isCrashLoop(resource: string, name: ServiceName, restarts: number): boo
     return restarts - crash.restarts >= crashLoop.restarts;
   note(resource, name, { crash: { restarts, at } });
   return false;
-}
-
-/** Whether xcatd is running the command that writes a service's configuration. */
-export function isBeingConfigured(name: ServiceName): boolean {
-  const commands = catalogue[name].generator?.before.map(([command]) => command) ?? [];
-  return commands.some((command) => findProcesses((words) => words.startsWith(`xcatd SSL: ${command}`)).length > 0);
 }

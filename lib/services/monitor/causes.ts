@@ -1,0 +1,100 @@
+import { listeningPorts } from '../../host/network/ports';
+import { unitError, wasStoppedOnRequest } from '../../host/programs/unit-log';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { unitActivity } from '../../host/programs/units';
+import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
+import type { Problem } from '../../ocf/failure';
+import { openRoleState } from '../../role-state/role-state';
+import { xcatdUnit } from '../../xcat/layout';
+import { catalogue, unitsOf } from '../catalogue';
+import { notesOf } from '../faults/notes';
+import { sharedFault } from '../faults/shared-fault';
+import type { Running } from '../running';
+import type { ServiceInstance } from '../selection';
+import { xcatdProcesses } from '../xcatd/service';
+import { type Observation, serviceProblem } from './processes';
+import { awaitRestart, restartSeconds } from './restarts';
+import { followSite } from './upkeep';
+import { isExplained, problemOf } from './verdict';
+
+// Gathers the facts that may explain a service's problem.
+
+/** Older log entries do not explain why a service has just ended, ms. */
+const recentLogMs = 120_000;
+const noRestart = { restart: 'none', fault: undefined } as const;
+
+/** The monitor began to look at `since`, in seconds after boot. A service that is being restarted may take the rest of its time. */
+export async function withCause(
+  symptoms: Observation,
+  since: number,
+  known: Running,
+  context: ActionContext,
+): Promise<Observation> {
+  const { name, service, loss, isCritical } = symptoms;
+  const { instance, node, depth, deadline } = context;
+  const problem = problemOf(symptoms);
+  const restarting = () => ({ ...symptoms, restartSeconds: restartSeconds(instance, name, since) });
+  const changed = () => ({ ...restarting(), hasChanged: true });
+  const hasSiteChanged = () => followSite(known, context).catch(() => false);
+  if (problem?.id === 'site-changed' && (await hasSiteChanged())) return changed();
+  if (!problem || isExplained(symptoms)) return symptoms;
+
+  const findFault = async () => {
+    // A service that is not critical may stay down for days, and its cause changes no return code. Only a start can generate a
+    // configuration that is pending.
+    if ((!isCritical && depth < 10) || known.pendingConfig?.includes(name)) return undefined;
+    return sharedFault(service, problem, known.site, await openRoleState(node, deadline).catch(() => undefined));
+  };
+  const isHung = problem.id === 'xcatd-hung' || problem.id === 'service-hung';
+  const { restart, fault } = isHung ? noRestart : await awaitRestart(service, since, findFault, context);
+  const afterWait = restart === 'over' ? changed() : restart === 'unfinished' ? restarting() : symptoms;
+  if (isExplained(afterWait)) return afterWait;
+
+  const shared = fault ?? (await findFault());
+  if (!shared && isCritical && catalogue[name].externalReason && (await hasSiteChanged())) return changed();
+  const mayBeStopped = !shared && isCritical && restart === 'none' && problem.id === 'service-down';
+  const logged = (one: Problem | undefined) => withLoggedError(service, one, deadline);
+  const seen = {
+    ...afterWait,
+    isLooping: restart === 'looping',
+    wasStopped: mayBeStopped && (await awaitsStart(service, known, context)),
+    sharedFault: await logged(shared),
+    loss: isCritical && !shared ? await logged(loss) : loss,
+  };
+  const hasComeBack = loss && !seen.isLooping && !serviceProblem(service, known, listeningPorts());
+  return hasComeBack ? changed() : seen;
+}
+
+/**
+ * Recognises a stop by an administrator, or by an xCAT command that then failed. Pacemaker's recovery would interrupt the other services
+ * and count towards a move, so the deep monitor first gets one try to start it.
+ */
+async function awaitsStart(
+  { name, units }: ServiceInstance,
+  { pendingConfig = [] }: Running,
+  { instance, isProbe, deadline }: ActionContext,
+): Promise<boolean> {
+  const wasTried = notesOf(instance)[name]?.down?.id === 'service-stopped';
+  const canStart = !pendingConfig.includes(name) && units.every((unit) => unitsOf(name).includes(unit));
+  if (isProbe || wasTried || !canStart) return false;
+  // xcatd's unit is also inactive after a SIGTERM, and after the crash of an xcatd that restartxcatd has started outside it.
+  if (name === 'xcatd')
+    return xcatdProcesses().length === 0 && wasStoppedOnRequest(xcatdUnit, Date.now() - recentLogMs, deadline);
+  if (catalogue[name].supervisor !== 'systemd') return false;
+  // systemd would have restarted the unit after anything else.
+  const { isStopped, hasCrashed } = await unitActivity(units, Number.POSITIVE_INFINITY, deadline);
+  return isStopped && !hasCrashed;
+}
+
+/** Adds the error from the journal of a unit that has ended. */
+async function withLoggedError(
+  { name, units }: ServiceInstance,
+  problem: Problem | undefined,
+  deadline: Deadline,
+): Promise<Problem | undefined> {
+  if (problem?.id !== 'service-down' && problem?.id !== 'fails-everywhere') return problem;
+  const unit = catalogue[name].inKernel ? undefined : units.find((one) => unitProcesses(one).length === 0);
+  const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline));
+  return cause ? { id: problem.id, message: `${problem.message}: ${cause}` } : problem;
+}

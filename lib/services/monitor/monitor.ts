@@ -1,0 +1,88 @@
+import { uptimeSeconds } from '../../host/clock';
+import { listeningPorts } from '../../host/network/ports';
+import type { ActionContext, Outcome } from '../../ocf/agent';
+import { exitReasons } from '../../ocf/exit-reasons';
+import { attempt } from '../../ocf/failure';
+import type { ServiceName } from '../catalogue';
+import { note, notesOf, repeatsReason } from '../faults/notes';
+import { recordStarted } from '../running';
+import { isLeftDown, type Observation, serviceProblem, verdictMs, type Watch } from './processes';
+import { decide, isExplained, outcomeOf, problemOf, type ResourceFacts } from './verdict';
+
+// A monitor observes here, decides in verdict.ts, and acts in upkeep.ts. While all is well, depth 0 reads only /proc and /run.
+
+const skipped = { request: 'skipped' } as const;
+
+export async function monitorServices(watch: Watch, context: ActionContext): Promise<Outcome> {
+  const { instance, depth } = context;
+  if (depth >= 10) await (await import('./upkeep.js')).startRepaired(watch.expected(), context);
+  const seen = await observe(watch, context);
+  for (const observation of seen) remember(observation, context);
+  if (depth >= 10 || seen.some(isLeftDown)) await (await import('./upkeep.js')).keepUp(seen, watch, context);
+  const isHealthy = !seen.some(decide);
+  const outcome = outcomeOf(seen, await resourceFacts(watch, isHealthy, context));
+  return { ...outcome, isLogged: repeatsReason(instance, depth, outcome.reason) };
+}
+
+async function observe(watch: Watch, action: ActionContext): Promise<Observation[]> {
+  const { expected, critical } = watch;
+  const { instance, depth } = action;
+  const context = { ...action, deadline: action.deadline.reserving(verdictMs / 4) };
+  // After a long wait, a request would fail only for lack of time.
+  const timeToAsk = context.deadline.within(context.deadline.remaining() / 2);
+  const deep = depth >= 10 ? await import('./requests.js') : undefined;
+  const view = () => {
+    const [since, known] = [uptimeSeconds(), expected()];
+    return { since, known, listening: listeningPorts(known.listeners) };
+  };
+  const first = view();
+  const ask = deep?.requester(watch, context.deadline);
+
+  /** Looks at a service again for as long as it changes meanwhile. Returns nothing if it is no longer this resource's. */
+  const look = async (name: ServiceName, { since, known, listening } = first): Promise<Observation[]> => {
+    const service = known.services.find((one) => one.name === name);
+    if (!service) return [];
+    const loss = serviceProblem(service, known, listening);
+    const answer = ask && !loss ? (timeToAsk.passed() ? skipped : await ask(service, known)) : {};
+    const remembered = loss && !ask ? notesOf(instance)[name]?.down : undefined;
+    const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
+    if (!problemOf(symptoms) || (!ask && isExplained(symptoms))) return [symptoms];
+    const seen = await (await import('./causes.js')).withCause(symptoms, since, known, context);
+    return seen.hasChanged && !(loss ? context.deadline : timeToAsk).passed() ? look(name, view()) : [seen];
+  };
+  const seen = (await Promise.all(first.known.services.map(({ name }) => look(name)))).flat();
+  return deep ? deep.withReviews(seen, expected().site, context) : seen;
+}
+
+/** Keeps what later monitors and `status` need to know of a service. Never throws. */
+function remember(seen: Observation, { instance }: ActionContext): void {
+  const { name, service, loss, request } = seen;
+  const before = notesOf(instance)[name] ?? {};
+  const verdict = decide(seen);
+  const reason = verdict && { id: verdict.id, message: verdict.message };
+  const down = loss && (verdict?.row.result === 'down' ? reason : before.down);
+  // Only another request tells whether the last one would still fail.
+  const wasAsked = request !== undefined && request !== 'skipped';
+  const hasFailed = typeof request === 'object' && !exitReasons[request.id].onlyDegrades;
+  const unanswered = wasAsked ? (hasFailed ? reason : undefined) : before.unanswered;
+  const restartingSince = loss || unanswered ? before.restartingSince : undefined;
+  note(instance, name, { down, unanswered, restartingSince });
+  if (!loss && service.wasIdle) attempt(() => recordStarted(instance, name, { name, units: service.units }));
+}
+
+async function resourceFacts(watch: Watch, isHealthy: boolean, context: ActionContext): Promise<ResourceFacts> {
+  const { instance, depth, node, deadline } = context;
+  const known = watch.expected();
+  const { services, replaced = [], restoreWarnings = [] } = known;
+  const missing = (known.missing ?? []).filter(({ name }) => watch.asked.names.includes(name));
+  const notes = notesOf(instance);
+  return {
+    missing:
+      missing.length > 0 ? [(await import('../required/required-services.js')).missingReason(missing, instance)] : [],
+    elsewhere:
+      depth >= 10 && isHealthy ? await (await import('../xcatd/answers.js')).xcatdElsewhere(node, known, deadline) : [],
+    replaced: [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])],
+    outdated: services.flatMap(({ name, outdated }) => (outdated ? `${name} may lack entries: ${outdated}` : [])),
+    notRestored: restoreWarnings,
+  };
+}

@@ -1,0 +1,148 @@
+import { updateOwnedUnits } from '../../host/programs/owned-units';
+import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { disableAtBoot, endRestartLoop, startUnit } from '../../host/programs/units';
+import { sharedStorage } from '../../host/storage/storage';
+import type { ActionContext } from '../../ocf/agent';
+import type { Deadline } from '../../ocf/deadline';
+import { messageOf, succeeds } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
+import { openRoleState, type RoleState } from '../../role-state/role-state';
+import { differsFromSaved, lastSavedSite, saveSite } from '../../role-state/saved-site';
+import { requireSharedData } from '../../xcat/attached';
+import { readSite } from '../../xcat/client';
+import { pendingRejection } from '../actions/review-config';
+import { catalogue } from '../catalogue';
+import { recordGenerated } from '../data/record';
+import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
+import { forgetKeptEdit, saveAccepted } from '../faults/accepted-config';
+import { isBeingConfigured } from '../faults/configuration';
+import { clearFailedStarts } from '../faults/failed-starts';
+import { note, notesOf, type ServiceNotes } from '../faults/notes';
+import { recordServices } from '../required/reports';
+import { type Running, recallRunning, recordStarted } from '../running';
+import { ownedUnitNames, type ServiceInstance, serviceNamesOf } from '../selection';
+import { updateTftp } from '../tftp';
+import { roleOwnedUnits } from '../unit-settings';
+import { xcatdIsStarting, xcatdIsUp, xcatdProcesses } from '../xcatd/service';
+import { isLeftDown, type MonitoredState, type Observation, type Watch } from './processes';
+import { decide } from './verdict';
+
+// All that a monitor changes besides its own notes. Rule 3 of docs/design.md lists the same.
+
+const startLimitMs = 10_000;
+const readLimitMs = 5000;
+
+/**
+ * Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects.
+ * @throws Failure `data-not-attached`.
+ */
+export async function startRepaired(
+  { services, site }: MonitoredState,
+  { instance, deadline, log }: ActionContext,
+): Promise<void> {
+  const limit = deadline.within(startLimitMs);
+  for (const service of services.filter(({ name }) => notesOf(instance)[name]?.down && !isBeingConfigured(name))) {
+    const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
+    // An NFS server must not start without the previous node's clients.
+    if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
+    if ((await pendingRejection(service, site, limit))?.id === 'config-invalid') continue;
+    if (await isUnmanaged(instance, limit)) return;
+    if (service.name === 'xcatd') {
+      // A package upgrade may have started it outside its unit.
+      if (xcatdProcesses().length > 0 || xcatdIsStarting(Number.POSITIVE_INFINITY)) continue;
+      requireSharedData(log);
+    }
+    for (const unit of stopped.reverse())
+      if (await succeeds(startUnit(unit, limit))) log.info(`started ${unit}, which was down`);
+  }
+}
+
+/** Pacemaker goes on monitoring an unmanaged resource, whose administrator may be editing the leases or zones of a stopped server. */
+async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
+  const { stateIfKnown } = await import('../../pacemaker/fencing/node-state.js');
+  return (await stateIfKnown(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
+}
+
+/** Acts on the verdicts. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */
+export async function keepUp(seen: readonly Observation[], watch: Watch, context: ActionContext): Promise<void> {
+  const { instance, depth, deadline, log } = context;
+  const step = (what: string, work: Promise<unknown>) =>
+    work.catch((error: unknown) => log.warning(`${what}: ${messageOf(error)}`));
+  await Promise.all(seen.filter(isLeftDown).map(({ service }) => endRestartLoop(service.units, deadline)));
+  const state = recallRunning(instance);
+  if (depth < 10 || !state) return;
+  // The next node starts on the saved settings, and no watched file changes with a table.
+  const { master } = watch.expected().site;
+  if (seen.some(({ site }) => site && differsFromSaved({ ...site, master })))
+    await run('systemctl', ['start', '--no-block', 'xcatha-carry.service'], { deadline, timeoutMs: 5000 });
+  for (const one of seen) await step(`the configuration of ${one.name} was not saved`, recordReview(one, context));
+  const verdicts = seen.flatMap((one) => decide(one) ?? []);
+  if (verdicts.length === 0) {
+    const services = seen.map(({ service }) => service);
+    await keepDisabled(services, deadline, log);
+    // As on a single host, new TFTP options wait for a start of xcatd.
+    if (serviceNamesOf(services).includes('tftp')) await step('tftp was not updated', updateTftp(state.site, deadline));
+    // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
+    if (serviceNamesOf(services).includes('xcatd'))
+      await step("the drop-ins of the cluster's units were not updated", updateOwnedUnits(deadline, roleOwnedUnits()));
+  }
+  if (!verdicts.some(({ row }) => row.result === 'failed')) await recordServices(state, watch.asked, context);
+}
+
+/** Records that a service works, and on which configuration. Ends the notice of an edit that was set aside. @throws Failure `storage-*`. */
+async function recordReview({ name, service, review }: Observation, context: ActionContext): Promise<void> {
+  if (!review) return;
+  const { instance, node, deadline } = context;
+  const { failedAtStart, replaced } = notesOf(instance)[name] ?? {};
+  const { accepted, objection, refusal } = review;
+  const write = async (work: (roleState: RoleState) => Promise<void>, done: ServiceNotes) => {
+    const roleState = await openRoleState(node, deadline);
+    if (roleState) await work(roleState);
+    note(instance, name, done);
+  };
+  note(instance, name, { refusal });
+  if (failedAtStart) await write((roleState) => clearFailedStarts(name, roleState), { failedAtStart: undefined });
+  if (accepted) {
+    const reviewed = objection ? undefined : accepted.digest + accepted.zoneDigest;
+    await write((roleState) => saveAccepted(service, accepted, roleState), { reviewed });
+  }
+  if (!replaced) return;
+  // The administrator has edited the configuration again, or deleted the copy.
+  const isEdited = accepted !== undefined && accepted.digest !== replaced.digest;
+  if (isEdited || (await sharedStorage(replaced.kept, deadline).kinds([replaced.kept]))[0] === 'absent')
+    await write((roleState) => forgetKeptEdit(name, roleState), { replaced: undefined });
+}
+
+/** Some of xCAT's commands enable what they start. At its next boot this node would serve beside the active one. Never throws. */
+export async function keepDisabled(services: readonly ServiceInstance[], deadline: Deadline, log: Log): Promise<void> {
+  try {
+    const disabled = await disableAtBoot(ownedUnitNames(services), deadline);
+    if (disabled.length > 0) log.info(`${disabled.join(', ')}: disabled at boot; the cluster manages them`);
+  } catch (error) {
+    log.warning(`services may start at boot: ${messageOf(error)}`);
+  }
+}
+
+/**
+ * Reads the site table before a monitor judges DNS or DHCP by older settings: the site may have changed its domain, moved the service to
+ * other hosts, or switched to the other DHCP server. Returns whether anything has changed. @throws as readSite.
+ */
+export async function followSite(
+  { site: known, services }: Running,
+  { instance, node, deadline }: ActionContext,
+): Promise<boolean> {
+  if (!xcatdIsUp(known) || deadline.remaining() < 2 * readLimitMs) return false;
+  const site = { ...(await readSite(deadline.within(readLimitMs))), master: known.master };
+  const roleState = await openRoleState(node, deadline);
+  if (!roleState) return false;
+  const hasChanged = lastSavedSite() !== undefined && JSON.stringify(site) !== JSON.stringify(known);
+  if (hasChanged) await saveSite(site, roleState);
+  const chosen = dhcpUnits(chooseDhcp(site.dhcpBackend).backend);
+  const dhcp = { name: 'dhcpd', units: chosen.filter((unit) => unitProcesses(unit).length > 0) } as const;
+  const isOther = services.some(({ name, units }) => name === 'dhcpd' && units[0] !== chosen[0]);
+  if (!isOther || chosen.length === 0 || dhcp.units[0] !== chosen[0]) return hasChanged;
+  await recordGenerated(dhcp, roleState);
+  recordStarted(instance, 'dhcpd', dhcp);
+  return true;
+}

@@ -1,0 +1,199 @@
+import type { Outcome } from '../../ocf/agent';
+import { exitReasons, type ReasonId } from '../../ocf/exit-reasons';
+import type { Problem } from '../../ocf/failure';
+import { ReturnCode } from '../../ocf/return-codes';
+
+// What a monitor of xcat-services returns, and why. Nothing here reads or changes the system. docs/design.md shows the same tables.
+
+/** What a monitor has found out about one service. It looks for causes only until one of them explains the problem. */
+export interface ServiceFacts {
+  readonly name: string;
+  readonly isCritical: boolean;
+  /** A process or a port that is missing in /proc. */
+  readonly loss?: Problem | undefined;
+  /** What became of its request. Only the deep monitor sends one, and only if there is no loss. */
+  readonly request?: 'answered' | 'skipped' | Problem | undefined;
+  /** xCAT's database does not answer either. */
+  readonly isDatabaseSilent?: boolean;
+  /** For how long monitors have been waiting for a restart that is still under way, in seconds. */
+  readonly restartSeconds?: number | undefined;
+  /** Evidence that the other node would do no better (faults/shared-fault.ts). */
+  readonly sharedFault?: Problem | undefined;
+  /** It was stopped on purpose, and the deep monitor has not tried to start it since. */
+  readonly wasStopped?: boolean;
+  /** The verdict of an earlier monitor on this loss. The deep monitor never relies on it. */
+  readonly remembered?: Problem | undefined;
+  /** What the server would reject at its next start. */
+  readonly objection?: Problem | undefined;
+}
+
+/** A restart that takes longer than this has failed, in seconds. */
+export const longestRestart = 300;
+
+interface Row<Facts> {
+  readonly when: string;
+  /** The exit reasons that the row gives. Empty if it passes on the problem's own. */
+  readonly ids: readonly ReasonId[];
+  /** Returns the reason if the row applies. A text gets the first of `ids`. */
+  readonly reason: (facts: Facts) => Problem | string | false | undefined;
+}
+
+interface ServiceRow extends Row<ServiceFacts & { readonly problem: Problem | undefined }> {
+  /** `degraded` and `down` return 190. A service that is `down` is left so, and the deep monitor tries to start it. */
+  readonly result: 'degraded' | 'down' | 'failed';
+}
+
+/** The first row that applies to a service is its verdict. If none does, it is healthy. A problem is a loss or a failed request. */
+export const serviceTable: readonly ServiceRow[] = [
+  {
+    when: 'A request fails, and the database does not answer, which xcat-db handles',
+    result: 'degraded',
+    ids: ['xcatd-waits'],
+    reason: ({ problem, isDatabaseSilent }) =>
+      problem && isDatabaseSilent && `${problem.message}: its database does not answer, which xcat-db handles`,
+  },
+  {
+    when: 'It is at work, waits for a lease of the storage, or differs from the site table',
+    result: 'degraded',
+    ids: ['xcatd-busy', 'storage-delayed', 'site-changed', 'master-changed'],
+    reason: ({ problem }) => problem && exitReasons[problem.id].onlyDegrades && problem,
+  },
+  {
+    when: `It has a problem during a restart that has taken less than ${longestRestart} s`,
+    result: 'degraded',
+    ids: ['service-restarting'],
+    reason: ({ name, problem, restartSeconds = longestRestart }) =>
+      problem && restartSeconds < longestRestart && `${name} is being restarted`,
+  },
+  {
+    when: 'The shared data explains its problem, or it has failed to start on two nodes',
+    result: 'down',
+    ids: [
+      'config-rejected',
+      'zone-rejected',
+      'policy-denies',
+      'certificate-missing',
+      'certificate-expired',
+      'fails-everywhere',
+    ],
+    reason: ({ problem, sharedFault }) => problem && sharedFault,
+  },
+  {
+    when: 'It was stopped on purpose, and the deep monitor has yet to try a start',
+    result: 'down',
+    ids: ['service-stopped'],
+    reason: ({ name, loss, wasStopped }) =>
+      loss && wasStopped && `${name} was stopped outside the cluster, which starts it again within a minute`,
+  },
+  {
+    when: 'Depth 0: it is still down for one of the last two reasons',
+    result: 'degraded',
+    ids: [],
+    reason: ({ loss, remembered }) => loss && remembered,
+  },
+  {
+    when: 'It works, but would reject its edited configuration',
+    result: 'degraded',
+    ids: ['config-invalid', 'zone-rejected'],
+    reason: ({ problem, objection }) => !problem && objection,
+  },
+  {
+    when: 'It has any other problem, and is critical',
+    result: 'failed',
+    ids: [],
+    reason: ({ problem, isCritical }) => isCritical && problem,
+  },
+  {
+    when: 'It has any other problem',
+    result: 'degraded',
+    ids: ['service-degraded'],
+    reason: ({ problem }) => problem?.message,
+  },
+  {
+    when: 'Its request was skipped, for lack of time or because the storage does not respond',
+    result: 'degraded',
+    ids: ['service-unchecked'],
+    reason: ({ name, request }) => request === 'skipped' && `${name} runs, but the monitor could not send it a request`,
+  },
+];
+
+/** What is known about a resource besides the health of its services. Each list has one text for each finding. */
+export interface ResourceFacts {
+  readonly missing: readonly string[];
+  readonly elsewhere: readonly string[];
+  readonly replaced: readonly string[];
+  readonly outdated: readonly string[];
+  readonly notRestored: readonly string[];
+}
+
+/** If all services are healthy, the first row that applies makes the resource degraded. */
+export const resourceTable: readonly Row<ResourceFacts>[] = [
+  {
+    when: "xcatd's port is open on a passive node",
+    ids: ['xcatd-elsewhere'],
+    reason: ({ elsewhere }) => elsewhere.join('; '),
+  },
+  {
+    when: 'A takeover has set an edit aside',
+    ids: ['config-replaced'],
+    reason: ({ replaced }) => replaced.join('; '),
+  },
+  {
+    when: 'The start could not regenerate a configuration',
+    ids: ['make-outdated'],
+    reason: ({ outdated, notRestored }) => outdated.length > 0 && [...outdated, ...notRestored].join('; '),
+  },
+  {
+    when: 'The start could not restore a key, names or exports',
+    ids: ['luggage-lost'],
+    reason: ({ notRestored }) =>
+      notRestored.length > 0 && `could not be restored on this node: ${notRestored.join('; ')}`,
+  },
+];
+
+export interface Verdict<R = ServiceRow> extends Problem {
+  readonly row: R;
+}
+
+/** Returns the verdict on a service, or undefined if it is healthy. */
+export function decide(facts: ServiceFacts): Verdict | undefined {
+  return firstMatch(serviceTable, { ...facts, problem: problemOf(facts) });
+}
+
+export function problemOf({ loss, request }: ServiceFacts): Problem | undefined {
+  return loss ?? (typeof request === 'object' ? request : undefined);
+}
+
+/** Whether the facts give a cause for the service's problem, so that a monitor need not look for another. */
+export function isExplained(facts: ServiceFacts): boolean {
+  return decide({ ...facts, isCritical: true })?.row.result !== 'failed';
+}
+
+/** Returns the monitor's result. The weightiest reason comes first, because Pacemaker keeps only 128 characters. */
+export function outcomeOf(services: readonly ServiceFacts[], resource: ResourceFacts): Outcome {
+  const rank = ({ row }: Verdict) => (row.result === 'failed' ? -1 : serviceTable.indexOf(row));
+  const verdicts = services.flatMap((facts) => decide(facts) ?? []).sort((one, other) => rank(one) - rank(other));
+  const [worst] = verdicts;
+  if (worst?.row.result === 'failed') {
+    const losses = verdicts.filter(({ row }) => !row.ids.includes('service-unchecked'));
+    return outcome(exitReasons[worst.id].code, losses.length > 1 ? 'service-down' : worst.id, losses);
+  }
+  // A service that is not even installed is named first, and hides no other reason.
+  const missing = resource.missing.map((message): Problem => ({ id: 'service-missing', message }));
+  const problems = [...missing, ...(worst ? verdicts : [firstMatch(resourceTable, resource) ?? []].flat())];
+  return problems[0] ? outcome(ReturnCode.degraded, problems[0].id, problems) : { code: ReturnCode.success };
+}
+
+function outcome(code: ReturnCode, id: ReasonId, problems: readonly Problem[]): Outcome {
+  return { code, id, reason: problems.map(({ message }) => message).join('; ') };
+}
+
+function firstMatch<Facts, R extends Row<Facts>>(table: readonly R[], facts: Facts): Verdict<R> | undefined {
+  for (const row of table) {
+    const reason = row.reason(facts);
+    if (!reason) continue;
+    const { id, message } = typeof reason === 'string' ? { id: row.ids[0] ?? 'unexpected', message: reason } : reason;
+    return { row, id, message };
+  }
+  return undefined;
+}

@@ -1,0 +1,141 @@
+import { test } from 'tap';
+import { exitReasons } from '../../../../lib/ocf/exit-reasons';
+import {
+  decide,
+  longestRestart,
+  outcomeOf,
+  problemOf,
+  type ServiceFacts,
+  serviceTable,
+} from '../../../../lib/services/monitor/verdict';
+
+let state = 20_240_607;
+
+/** A seeded choice (the minimal standard generator), so that every run sees the same facts. */
+function pick<T>(...choices: readonly T[]): T {
+  state = (state * 48_271) % 2_147_483_647;
+  return choices[state % choices.length];
+}
+
+const problem = (...ids: readonly string[]) => {
+  const id = pick(...ids);
+  return { id, message: `about ${id}` };
+};
+const rarely = <T>(value: T) => pick(undefined, undefined, undefined, value);
+const atWork = ['xcatd-busy', 'storage-delayed'];
+const settings = ['site-changed', 'master-changed'];
+const standstills = ['xcatd-hung', 'dns-silent', 'dhcp-silent', 'storage-hung'];
+const shared = Object.keys(exitReasons).filter((id) => exitReasons[id].cause === 'shared data');
+
+/** Any combination of facts, also those that no monitor would gather. */
+function anyService(): ServiceFacts {
+  return {
+    name: 'some',
+    isCritical: pick(true, false),
+    loss: rarely(problem('service-down', 'service-hung', 'port-taken', 'xcatd-child', 'site-changed')),
+    request: pick(
+      undefined,
+      'answered',
+      'answered',
+      'skipped',
+      problem(...atWork, ...settings, ...standstills, 'wrong-data'),
+    ),
+    isDatabaseSilent: rarely(true),
+    restartSeconds: pick(undefined, pick(0, longestRestart - 1, longestRestart, 86_400)),
+    sharedFault: rarely(problem(...shared)),
+    wasStopped: rarely(true),
+    remembered: rarely(problem(...shared, 'service-stopped')),
+    objection: rarely(problem('config-invalid', 'zone-rejected')),
+  };
+}
+
+const cases = Array.from({ length: 20_000 }, () => {
+  const services = Array.from({ length: pick(1, 1, 2, 4) }, anyService);
+  const notices = () => pick([], [], [], [], [], ['a notice']);
+  const resource = {
+    missing: notices(),
+    elsewhere: notices(),
+    replaced: notices(),
+    outdated: notices(),
+    notRestored: notices(),
+  };
+  return { services, resource, ...outcomeOf(services, resource) };
+});
+
+/** A test that `holds` for every case that `applies`, of which there must be many. */
+function rule(name: string, applies: (one: (typeof cases)[0]) => unknown, holds: (one: (typeof cases)[0]) => unknown) {
+  test(name, async (t) => {
+    const relevant = cases.filter(applies);
+    t.ok(relevant.length > 100, `${relevant.length} cases`);
+    t.strictSame(
+      relevant.find((one) => !holds(one)),
+      undefined,
+    );
+  });
+}
+
+const isRestarting = ({ restartSeconds }: ServiceFacts) => restartSeconds !== undefined && restartSeconds < 300;
+const hasEvidence = (facts: ServiceFacts) =>
+  facts.sharedFault ||
+  facts.isDatabaseSilent ||
+  settings.includes(problemOf(facts)?.id) ||
+  (facts.loss && (facts.wasStopped || facts.remembered));
+const isAtWork = (facts: ServiceFacts) => atWork.includes(problemOf(facts)?.id) || isRestarting(facts);
+const troubled = (services: readonly ServiceFacts[]) => services.filter((one) => one.isCritical && problemOf(one));
+
+rule(
+  'healthy needs an answer: a loss, or a request that failed or was skipped, never gives 0',
+  ({ services }) => services.some(({ loss, request }) => loss || (request !== undefined && request !== 'answered')),
+  ({ code, id, reason }) => code !== 0 && id && reason,
+);
+
+rule(
+  'services that answer, with nothing else to report, give 0',
+  ({ services, resource }) =>
+    services.every(({ loss, request = 'answered', objection }) => !loss && request === 'answered' && !objection) &&
+    Object.values(resource).flat().length === 0,
+  ({ code }) => code === 0,
+);
+
+rule(
+  'staying needs evidence: a critical service without any fails the monitor, whatever else is reported',
+  ({ services }) => troubled(services).some((one) => !hasEvidence(one) && !isAtWork(one)),
+  ({ code }) => code === 1,
+);
+
+rule(
+  'work is not killed, and neither is a service that would do no better on the other node',
+  ({ services }) =>
+    troubled(services).length > 0 && troubled(services).every((one) => isAtWork(one) || hasEvidence(one)),
+  ({ code }) => code === 190,
+);
+
+rule(
+  'a standstill ends: after five minutes a restart excuses nothing',
+  ({ services }) =>
+    troubled(services).some(
+      (one) => one.restartSeconds >= 300 && standstills.includes(problemOf(one).id) && !hasEvidence(one),
+    ),
+  ({ code }) => code === 1,
+);
+
+rule(
+  'services that are not critical never fail the monitor',
+  ({ services }) => troubled(services).length === 0,
+  ({ code }) => code === 0 || code === 190,
+);
+
+rule(
+  'the exit reason of a result is one that the table of exit reasons gives that code',
+  ({ code }) => code !== 0,
+  ({ code, id }) => exitReasons[id].onlyDegrades === (code === 190),
+);
+
+test('every row is reached, and gives exactly the exit reasons that it names', async (t) => {
+  const verdicts = cases.flatMap(({ services }) => services.flatMap((one) => decide(one) ?? []));
+  for (const row of serviceTable) {
+    const given = [...new Set(verdicts.filter((verdict) => verdict.row === row).map(({ id }) => id))];
+    if (row.ids.length > 0) t.strictSame(given.sort(), row.ids.toSorted(), row.when);
+    else t.ok(given.length > 0, row.when);
+  }
+});
