@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'tap';
 import { exitReasons } from '../../../../lib/ocf/exit-reasons';
 import {
@@ -5,9 +7,11 @@ import {
   longestRestart,
   outcomeOf,
   problemOf,
+  resourceTable,
   type ServiceFacts,
   serviceTable,
 } from '../../../../lib/services/monitor/verdict';
+import { sourceTree } from '../../support';
 
 let state = 20_240_607;
 
@@ -138,4 +142,14 @@ test('every row is reached, and gives exactly the exit reasons that it names', a
     if (row.ids.length > 0) t.strictSame(given.sort(), row.ids.toSorted(), row.when);
     else t.ok(given.length > 0, row.when);
   }
+});
+
+test('docs/design.md shows the same tables', async (t) => {
+  const page = readFileSync(join(sourceTree, 'docs/design.md'), 'utf8');
+  const shown = page.split('\n').filter((line) => /^\| .* \| (1|190) \| .* \|$/.test(line));
+  const rows = [...serviceTable, ...resourceTable].map(({ when, result, ids }) => {
+    const reasons = ids.map((id) => `\`${id}\``).join(', ') || 'that of the problem';
+    return `| ${when} | ${result === 'failed' ? 1 : 190} | ${reasons} |`;
+  });
+  t.strictSame(shown, rows);
 });
