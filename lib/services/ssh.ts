@@ -1,5 +1,5 @@
 import { mkdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { replaceFile } from '../host/files/atomic-file';
 import { withFields } from '../host/files/json';
 import { namesIn, readLocalFile } from '../host/files/local-file';
@@ -20,6 +20,8 @@ const socketPort = 10922;
 const table = 'xcatha_ssh';
 /** The environment of xcatha-ssh@.service, in `sshDirectory`. */
 const settingsName = 'settings';
+/** Overrides HOST_KEYS there. Written whenever the socket starts, which it does with sshd. */
+const keyOptionsFile = '/run/xcatha-ssh-keys';
 const savedName = 'ssh-host-keys';
 const limitMs = 30_000;
 
@@ -92,14 +94,34 @@ export async function setSshAddresses(addresses: readonly string[], deadline: De
 export async function uninstallSsh(deadline: Deadline): Promise<void> {
   await run('systemctl', ['disable', '--now', sshSocket], { deadline });
   await run('systemctl', ['reset-failed', sshSocket], { deadline });
-  rmSync(sshDirectory, { recursive: true, force: true });
+  for (const path of [sshDirectory, keyOptionsFile]) rmSync(path, { recursive: true, force: true });
 }
 
 /** Run by the socket once it listens. Where this fails, the socket is closed again. @throws Failure as runOk. */
 export async function loadSshRules(): Promise<void> {
   const deadline = Deadline.in(limitMs);
-  const input = sshRules(setting('ADDRESSES'), await sshdSettings(setting('HOST_KEYS'), deadline));
-  await runOk('nft', ['--file', '-'], { input, deadline });
+  const sshd = await sshdSettings(setting('HOST_KEYS'), deadline);
+  rmSync(keyOptionsFile, { force: true });
+  // Without the file, as when /run is full, clients only get a message.
+  await replaceFile(keyOptionsFile, `HOST_KEYS="${keyOptions(sshd).join(' ')}"\n`).catch(() => undefined);
+  await runOk('nft', ['--file', '-'], { input: sshRules(setting('ADDRESSES'), sshd), deadline });
+}
+
+/**
+ * sshd adds the keys that its configuration names to those in its options, and ssh complains about a key that it is sent twice. So the
+ * first node leaves such keys out of the options. Of each type sshd uses the first key: one that follows a different key has to stay.
+ */
+function keyOptions({ hostKeys, certificates }: SshdSettings): string[] {
+  const isOurs = (path: string) => dirname(path) === sshDirectory;
+  const ours = hostKeys.filter(isOurs);
+  const named = hostKeys.flatMap((path) => (isOurs(path) ? [] : (readLocalFile(path) ?? [])));
+  const ourTexts = ours.map((path) => readLocalFile(path));
+  const different = named.findIndex((text) => !ourTexts.includes(text));
+  const repeated = different < 0 ? named : named.slice(0, different);
+  return [
+    ...ours.filter((path) => !repeated.includes(readLocalFile(path) ?? '')).flatMap((path) => ['-h', path]),
+    ...certificates.filter(isOurs).flatMap((path) => ['-c', path]),
+  ];
 }
 
 /** The table for nftables, which replaces an earlier one. It opens no address or port that the host's sshd does not listen on. */

@@ -1,6 +1,8 @@
+import { readFileSync } from 'node:fs';
 import { test } from 'tap';
 import { parseSshdSettings } from '../../../lib/host/sshd';
-import { sshFiles, sshRules } from '../../../lib/services/ssh';
+import { loadSshRules, sshDirectory, sshFiles, sshRules } from '../../../lib/services/ssh';
+import { machine } from '../agents/machine';
 
 function taken(addresses: string[], ...listeners: string[]): string[] {
   const rules = sshRules(addresses, parseSshdSettings(listeners.map((one) => `listenaddress ${one}\n`).join('')));
@@ -31,3 +33,30 @@ test('keys and certificates are found wherever sshd has them, and are passed as 
   t.strictSame(Object.keys(files), ['ssh_host_1_key', 'ssh_host_1-cert.pub', 'settings']);
   t.match(files.settings, '"-h /etc/ssh/xcatha/ssh_host_1_key -c /etc/ssh/xcatha/ssh_host_1-cert.pub"');
 });
+
+for (const [title, named, passed] of [
+  ['sshd_config names no key', [], [1, 2]],
+  ['it names the same keys, as on the first node with EL8', ['rsa', 'ed25519'], []],
+  ['it names one of them', ['ed25519'], [1]],
+  ['it names the keys of another host', ['other rsa', 'other ed25519'], [1, 2]],
+  ['it names another key first, which sshd would prefer', ['other rsa', 'rsa'], [1, 2]],
+] as const) {
+  test(`sshd gets each host key of the virtual address once if ${title}`, async (t) => {
+    const installed = sshFiles({ keys: ['rsa', 'ed25519'], certificates: ['certificate'] }, ['10.0.0.100']);
+    const own = named.map((text, index) => [`/etc/ssh/key${index}`, text]);
+    const files = [...Object.entries(installed).map(([name, text]) => [`${sshDirectory}/${name}`, text]), ...own];
+    const keys = [`${sshDirectory}/ssh_host_1_key`, `${sshDirectory}/ssh_host_2_key`, ...own.map(([path]) => path)];
+    const sshd = () =>
+      [...keys.map((path) => `hostkey ${path}`), `hostcertificate ${sshDirectory}/ssh_host_1-cert.pub`].join('\n');
+    machine(t, {
+      files: { ...Object.fromEntries(files), '/run/xcatha-ssh-keys': 'stale' },
+      programs: { sshd, nft: () => undefined },
+    });
+    await loadSshRules();
+    const options = [
+      ...passed.map((number) => `-h ${sshDirectory}/ssh_host_${number}_key`),
+      `-c ${sshDirectory}/ssh_host_1-cert.pub`,
+    ];
+    t.equal(readFileSync('/run/xcatha-ssh-keys', 'utf8'), `HOST_KEYS="${options.join(' ')}"\n`);
+  });
+}
