@@ -35,10 +35,12 @@ export async function sourceNatRules(deadline: Deadline): Promise<NatRule[]> {
   const ofNft = isInstalled('nft') ? (await runOk('nft', ['--json', 'list', 'ruleset'], options)).stdout : '';
   const hasLegacy = readLocalFile('/proc/net/ip_tables_names')?.split('\n').includes('nat');
   const legacy = isInstalled('iptables-legacy-save') ? 'iptables-legacy-save' : 'iptables-save';
+  // EL8 has it only under the plain name.
+  const current = isInstalled('iptables-nft-save') ? 'iptables-nft-save' : 'iptables-save';
   return [
     ...parseNftRules(ofNft),
     // It may be missing, and fails for a table that nft has made.
-    ...parseIptablesRules((await run('iptables-nft-save', [], options)).stdout),
+    ...parseIptablesRules((await run(current, [], options)).stdout),
     ...parseIptablesRules(hasLegacy ? (await run(legacy, ['-t', 'nat'], options)).stdout : ''),
   ];
 }

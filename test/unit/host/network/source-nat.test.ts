@@ -1,5 +1,12 @@
 import { test } from 'tap';
-import { masquerades, parseIptablesRules, parseNftRules } from '../../../../lib/host/network/source-nat';
+import {
+  masquerades,
+  parseIptablesRules,
+  parseNftRules,
+  sourceNatRules,
+} from '../../../../lib/host/network/source-nat';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { machine } from '../../agents/machine';
 
 const network = { ip: '10.88.0.100', prefix: 24 };
 
@@ -60,3 +67,11 @@ test('a match on new connections counts, and a match that is not understood give
   t.equal(nft({ meta: { key: 'mark' } }, '==', 1), false);
   t.equal(nft({ meta: { key: 'mark' } }, '!=', 1), undefined);
 });
+
+for (const program of ['iptables-nft-save', 'iptables-save']) {
+  test(`the rules of iptables are found on a host that has only ${program}`, async (t) => {
+    const rules = () => '*nat\n-A POSTROUTING -o eth1 -j MASQUERADE\nCOMMIT\n';
+    machine(t, { files: { [`/usr/sbin/${program}`]: '' }, programs: { [program]: rules } });
+    t.equal(masquerades(await sourceNatRules(Deadline.in(60_000)), network), true);
+  });
+}
