@@ -242,7 +242,7 @@ build/root.stamp: $(PROGRAM) $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs
 	$(MAKE) --no-print-directory install DESTDIR=build/root
 	@touch $@
 
-lab-up: build/js/.stamp trees ## bring up a cluster of two nodes (LAB=name, PROFILE=debian12|debian13|rhel9|el9|ubuntu24, LAB_XCAT=directory, KERNEL=1)
+lab-up: build/js/.stamp trees ## bring up a cluster of two nodes (LAB=name, PROFILE=debian12|debian13|el8|rhel9|el9|ubuntu24, LAB_XCAT=directory, KERNEL=1)
 	$(LAB_CLI) up --profile $(PROFILE) $(if $(KERNEL),--kernel)
 
 lab-shell: build/js/.stamp ## open a shell in a node of the lab (NODE=mn1)

@@ -8,6 +8,7 @@ import { type LabNode, secondNetwork } from '../lab';
 import { network } from '../lab/network';
 import { waitFor } from '../lab/processes';
 import { generousMs } from './client';
+import { refusesUnlisted, sshIsQuiet, startSshd, usesOnlyListed } from './el8';
 import { pretendClockIsSynchronised } from './findings';
 import { addOwnResources, liveIn } from './lived-in';
 import { workDuring, writeThroughout } from './meanwhile';
@@ -16,7 +17,7 @@ import { Site } from './site';
 import { firstSurvey, type Survey, survey } from './survey';
 
 // A production site adopts xcatha and later removes it. After each step its compute nodes boot and its manual changes are intact, without
-// any manual step in between. With LAB_XCAT and LAB_QEMU=1, one compute node is a virtual machine.
+// any manual step in between. With LAB_XCAT and LAB_QEMU=1, one compute node is a virtual machine. The profile is el8.
 const withQemu = Boolean(process.env.LAB_QEMU);
 setFileTimeout(withQemu ? 3_600_000 : 1_200_000);
 
@@ -54,7 +55,9 @@ teardown(async () => {
 
 test("a production site runs under its first host's own addresses", async (t) => {
   const words = ['--extra-vip', `${secondNetwork.vip},eth1`, '--share', scheduler.directory, '--unit', scheduler.unit];
-  site = await Site.fresh('adoption', (line) => t.comment(line), { secondNetwork: true, fencedBy: 'setup', words });
+  const choices = { profile: 'el8', secondNetwork: true, fencedBy: 'setup', words } as const;
+  site = await Site.fresh('adoption', (line) => t.comment(line), choices);
+  await startSshd(site);
   active = site.lab.node('mn1');
   for (const bridge of [network.bridge, secondNetwork.bridge])
     networks.push(await ComputeNodes.plugIn(site.lab, bridge));
@@ -146,6 +149,11 @@ test('the removal keeps all services and data', async (t) => {
   await qemuNodeBoots(t);
 });
 
+test('xcatha has used nothing that Enterprise Linux 8 may lack', async (t) => {
+  await usesOnlyListed(t, site);
+  await refusesUnlisted(t, active);
+});
+
 /** The manual steps that the guide asks of the administrator. */
 async function followGuide(node: LabNode): Promise<void> {
   await node.writeFile('/etc/cron.d/xcatha', '0 3 * * * root /usr/sbin/xcatha-setup backup /var/backups/xcat\n');
@@ -163,6 +171,8 @@ async function clusterServes(t: Test, node?: LabNode): Promise<void> {
   active = await site.waitActive(node?.name);
   await site.lab.cluster.waitActive(`xcat-unit-${scheduler.unit}`, { node: active.name });
   await waitIdle(site);
+  await usesOnlyListed(t, site);
+  await sshIsQuiet(t, site);
   await nodesBoot(t, virtualAddresses);
   await consoleServerIs(t, [site.lab.vipHostname, site.lab.vip]);
   await nothingIsLost(t, site.lab.vip);

@@ -58,6 +58,7 @@ const rhel9: Names = {
 export const namesOf: Readonly<Record<ProfileName, Names>> = {
   debian12,
   debian13: { ...debian12, postgresql: { ...debian12.postgresql, unit: 'postgresql@17-main' } },
+  el8: debian12,
   rhel9,
   el9: rhel9,
   ubuntu24: { ...debian12, dhcpd: 'kea-dhcp4-server' },

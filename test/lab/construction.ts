@@ -83,6 +83,11 @@ async function makeLayers({ name, profile, xcatTree, xcathaTree, log, signal }: 
   const image = await ensureImage(profiles[profile], { log, signal });
   const directory = join(instanceDirectory(name), 'layers');
   const layers = [image];
+  const { writeLayer }: Profile = profiles[profile];
+  if (writeLayer) {
+    await writeLayer(join(directory, 'profile'), log);
+    layers.unshift(join(directory, 'profile'));
+  }
   for (const [layer, tree] of Object.entries({ xcat: xcatTree, xcatha: xcathaTree })) {
     if (tree === undefined) continue;
     await copyTree(tree, join(directory, layer));

@@ -9,7 +9,7 @@
  *     await lab.down();
  *
  * How it is made, a file each:
- *   profile, profiles   what a node is made of: debian12, debian13, rhel9, el9, ubuntu24 (profile-*.ts: the packages, as data)
+ *   profile, profiles   what a node is made of: debian12, debian13, el8, rhel9, el9, ubuntu24 (profile-*.ts: the packages, as data)
  *   image, rearrange    one root file system per profile, made once by mmdebstrap and cached; files/rhel9 is copied over rhel9's
  *   layers, mounts      a node's root: an overlay over that image, with the trees of xCAT and xcatha in between
  *   network             a switch (a bridge) in a network namespace per lab, so that labs have the same addresses side by side
@@ -41,6 +41,7 @@
  * - xCAT is configured on each node (xcatconfig -i) when xcatTree is given and the node has no /etc/xcat/site.sqlite: under the node's
  *   own address, unless xcatAddress says otherwise. Each such node has its own ssh host keys.
  * - With kernel, the nodes are guests: their /shared is local, lab.sharedDirectory is /host, and a power cut loses the page cache.
+ * - el8 is debian12, on which xcatha may run only what test/platform lists. End a test on it with `unlistedUses`.
  * - rhel9 looks like Rocky Linux 9.5: units, paths, accounts; no crmsh. Its binaries, and dpkg, are Debian 12's.
  * - el9 and ubuntu24 configure their interfaces themselves, and have a name server outside on each network (name-servers.ts).
  * - debian12 and debian13 have ISC dhcpd and Kea, side by side, neither started.
@@ -56,6 +57,7 @@ export { type Cable, secondNetwork } from './network';
 export { type NfsCall, type NfsStandIn, standInForNfs } from './nfs-stand-in';
 export type { LabNode } from './node';
 export type { KernelOptions, LabOptions } from './plan';
+export { checkedPrograms, unlistedUses } from './profile-el8';
 export type { ProfileName } from './profiles';
 export { sharedDisks } from './shared-disks';
 export { builtTrees } from './trees';

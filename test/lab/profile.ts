@@ -14,6 +14,8 @@ export interface Profile {
   readonly files: Readonly<Record<string, string>>;
   /** What makes the image look like another distribution's; without it the image stays what its packages made it. */
   readonly rearrangement?: Rearrangement;
+  /** Writes files that are laid over the image. Profiles that differ only in this share an image. */
+  readonly writeLayer?: (layer: string, log: (line: string) => void) => Promise<void>;
   /** Configures the distribution's network manager on a node's disk. Without it, the lab sets the addresses, and there is no name server. */
   readonly writeNetwork?: (disk: string, connections: readonly Connection[]) => void;
 }

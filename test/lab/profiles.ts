@@ -1,5 +1,6 @@
 import type { Profile } from './profile';
 import { debian12, debian13 } from './profile-debian';
+import { el8 } from './profile-el8';
 import { el9 } from './profile-el9';
 import { rhel9 } from './profile-rhel9';
 import { ubuntu24, ubuntu24Isc } from './profile-ubuntu24';
@@ -8,6 +9,7 @@ import { ubuntu24, ubuntu24Isc } from './profile-ubuntu24';
 export const profiles = {
   debian12,
   debian13,
+  el8,
   rhel9,
   el9,
   ubuntu24,

@@ -31,6 +31,10 @@ test("a profile's rearrangement, including its copied files, changes the image h
   t.equal(new Set(variants.map(imageHash)).size, variants.length);
 });
 
+test('el8 needs no image of its own', async (t) => {
+  t.equal(imageHash(profiles.el8), imageHash(profiles.debian12));
+});
+
 test('package lists hold names only, each once', async (t) => {
   for (const [name, { packages }] of Object.entries(profiles)) {
     const strange = packages.filter((entry) => !/^[a-z0-9][a-z0-9.+-]+$/.test(entry));
