@@ -45,11 +45,11 @@ test('before the set-up, the single host provides all services', async (t) => {
 for (const [name, row] of rows) {
   test(`single host: ${name} has the expected effect`, async (t) => {
     const node = site.lab.node('mn1');
-    const { breaks = [], fails = false } = row;
+    const { breaks = [], delays = [], fails = false } = row;
     const interruptions = await watchUnits(node);
     const { code, stdout } = await shell(node, row.command);
     t.equal(code !== 0, fails, `the command ${fails ? 'fails' : 'succeeds'}`, { stdout });
-    await servesAllBut(t, node, node.address, breaks);
+    await servesAllBut(t, node, node.address, [...breaks, ...delays]);
     t.strictSame(await missingOffers(site, node, node.address, breaks), breaks, 'the rest is not served');
     onSingleHost.set(name, { code, interrupted: await interruptions() });
     await repair(t, node, node.address, row);
@@ -70,12 +70,14 @@ for (const [name, row] of rows) {
     const interruptions = await watchUnits(node);
     const { code, stdout } = await shell(node, row.command);
     t.equal(code, single?.code, 'the exit code is the same', { stdout });
+    if (row.failsOver) return failsOver(t, node, row);
     await runMonitors(site, node);
-    await servesAllBut(t, node, site.lab.vip, row.breaks ?? []);
+    await servesAllBut(t, node, site.lab.vip, [...(row.breaks ?? []), ...(row.delays ?? [])]);
     const others = (await interruptions()).filter((unit) => !single?.interrupted.includes(unit));
     t.strictSame(others, [], 'no other service is interrupted');
-    if (row.reported) await t.resolves(waitReported(node, row.reported, true), 'status gives the cause');
+    await isReported(t, node, row);
     if (!t.passing()) t.comment(await status(node));
+    const expected = row.powerCut ? await survivesPowerCut(t, node, row) : node;
 
     const active = site.lab.node(site.holders()[0] ?? node.name);
     await repair(t, active, site.lab.vip, row);
@@ -83,11 +85,42 @@ for (const [name, row] of rows) {
       await runMonitors(site, active);
       await t.resolves(waitReported(active, row.reported, false), 'the repair clears the report');
     }
-    t.strictSame(site.holders(), [node.name], 'the management node has not moved');
-    const failures = await countedFailures(node);
+    t.strictSame(site.holders(), [expected.name], 'the management node has not moved');
+    const failures = await countedFailures(expected);
     t.strictSame(failures, [], 'no failure counts towards a move');
-    if (failures.length > 0) await node.run(['crm_resource', '--cleanup']).then(() => waitIdle(site));
+    if (failures.length > 0) await expected.run(['crm_resource', '--cleanup']).then(() => waitIdle(site));
   });
+}
+
+async function isReported(t: Test, node: LabNode, { reported, breaks }: Row): Promise<void> {
+  if (!reported) return;
+  await t.resolves(waitReported(node, reported, true), 'status gives the cause');
+  if (!breaks?.includes('xcat')) return;
+  const { stdout } = await node.exec(['xcatha-setup', 'status', '--format', 'prometheus'], { timeoutMs: 120_000 });
+  t.match(stdout, /^xcatha_service_up\{service="xcatd"\} 0$/m, 'xcatd does not count as up');
+  t.match(stdout, /^xcatha_status_code 1$/m, 'the pair is degraded');
+}
+
+/** Returns the node that has taken over. */
+async function survivesPowerCut(t: Test, node: LabNode, row: Row): Promise<LabNode> {
+  t.strictSame(await countedFailures(node), [], 'nothing has failed before the power cut');
+  await node.powerCut();
+  const survivor = await site.waitActive(site.other(node).name);
+  await servesAllBut(t, survivor, site.lab.vip, row.breaks ?? []);
+  t.equal((await survivor.exec(['systemctl', 'is-active', 'xcatd'])).code, 0, 'xcatd runs after the takeover');
+  await isReported(t, survivor, row);
+  await node.boot();
+  await site.lab.cluster.waitQuorate({ timeoutMs: 240_000 });
+  await waitIdle(site);
+  return survivor;
+}
+
+async function failsOver(t: Test, node: LabNode, row: Row): Promise<void> {
+  const other = await site.waitActive(site.other(node).name, 480_000);
+  await servesAllBut(t, other, site.lab.vip, []);
+  t.equal((await shell(node, row.repair ?? '')).code, 0, 'the repair succeeds');
+  await other.run(['crm_resource', '--cleanup']);
+  await waitIdle(site);
 }
 
 function shell(node: LabNode, script: string): ReturnType<LabNode['exec']> {
@@ -99,11 +132,11 @@ async function status(node: LabNode): Promise<string> {
 }
 
 /** Waits, because the report may come from a monitor of depth 0, which keeps its interval. */
-function waitReported(node: LabNode, cause: RegExp, isReported: boolean): Promise<unknown> {
+function waitReported(node: LabNode, cause: RegExp, isShown: boolean): Promise<unknown> {
   return waitFor(
     () => status(node),
-    (text) => cause.test(text) === isReported,
-    `status ${isReported ? 'shows' : 'no longer shows'} ${cause}`,
+    (text) => cause.test(text) === isShown,
+    `status ${isShown ? 'shows' : 'no longer shows'} ${cause}`,
   );
 }
 

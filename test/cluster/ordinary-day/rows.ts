@@ -10,9 +10,15 @@ export interface Row {
   readonly fails?: boolean;
   /** What a single host no longer serves until the repair. */
   readonly breaks?: readonly Offer[];
+  /** What may or may not answer in time until the repair. */
+  readonly delays?: readonly Offer[];
   /** What `xcatha-setup status` says until the repair. */
   readonly reported?: RegExp;
-  /** The stand-in lacks the command, or ignores the setting. */
+  /** The active node loses power before the repair. */
+  readonly powerCut?: boolean;
+  /** The fault is the host's own, so the pair fails over and serves everything. */
+  readonly failsOver?: boolean;
+  /** The stand-in lacks the command or ignores the setting, or the row takes too long for CI. */
   readonly needsRealXcat?: boolean;
 }
 
@@ -167,9 +173,44 @@ const mistakes: Readonly<Record<string, Row>> = {
     breaks: ['xcat'],
     needsRealXcat: true,
   },
+  // xcatd reads the whole table in one call. Printing it would take many minutes more, so the repair ends the dump.
+  'large-audit-log': {
+    command: `sqlite3 /etc/xcat/auditlog.sqlite "with recursive n(i) as (select 1 union all select i + 1 from n where i < 4e6)
+        insert into auditlog (audittime, userid, command, status) select '2020-01-01', 'root', 'nodels', 'Allowed' from n"
+      systemd-run --unit=dump -E PATH -E HOME -E XCATROOT -p RemainAfterExit=yes -p StandardOutput=null tabdump auditlog
+      until [ $(ps -o rss= $(pgrep -f '^xcatd: DB Access')) -gt 200000 ]; do sleep 0.5; done`,
+    repair: `tabdump site >/dev/null; systemctl is-active dump; systemctl stop dump
+      tabprune auditlog -a; systemctl restart xcatd`,
+    delays: ['xcat'],
+    needsRealXcat: true,
+  },
 };
 
-const rows = { ...commands, ...mistakes };
+const serverCredential = '/etc/xcat/cert/server-cred.pem';
+
+/** These come last, because the others expect mn1 to be the active node. */
+const takeovers: Readonly<Record<string, Row>> = {
+  'expired-certificate': {
+    command: `save ${serverCredential}; openssl pkey -in server-cred.pem >${serverCredential}
+      openssl x509 -in server-cred.pem -x509toreq -signkey server-cred.pem | openssl x509 -req -days -1 -set_serial 99 \\
+        -CA /etc/xcat/ca/ca-cert.pem -CAkey /etc/xcat/ca/private/ca-key.pem >>${serverCredential}`,
+    repair: `restore ${serverCredential}`,
+    breaks: ['xcat'],
+    reported: /server-cred\.pem expired on \d{4}-\d\d-\d\d/,
+    powerCut: true,
+    needsRealXcat: true,
+  },
+  'named-cannot-run': {
+    command: `echo '// a comment' >>${namedConf}; mv /usr/lib/*-linux-gnu/libisccfg* /root; systemctl restart named`,
+    repair: 'mv /root/libisccfg* /usr/lib/*-linux-gnu; if systemctl is-active xcatd; then systemctl restart named; fi',
+    fails: true,
+    breaks: ['dns', 'own zone'],
+    failsOver: true,
+    needsRealXcat: true,
+  },
+};
+
+const rows = { ...commands, ...mistakes, ...takeovers };
 
 /** The rows that `names` lists, separated by commas; by default, all that this xCAT can show. */
 export function selectRows(names: string | undefined, isRealXcat: boolean): [string, Row][] {
