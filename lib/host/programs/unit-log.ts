@@ -13,6 +13,9 @@ const afterEnd = /Consumed .* CPU time|scheduling restart/;
 /** The unit was ended from outside, so its own errors are not the cause. */
 const killed = /code=killed, status=9\/KILL|killed by the OOM killer/;
 
+/** xcatd logs this at each start if the service tftp has the port, after in.tftpd's own complaint, and works on. */
+const ownTftpFailed = /Can not execute command \S*in\.tftpd/;
+
 /** A line of the journal, and whether it is the service manager's. */
 export interface JournalLine extends OutputLine {
   readonly byManager: boolean;
@@ -57,11 +60,15 @@ export async function recentLines(unit: string, deadline: Deadline, since = 0): 
 export function journalError(journal: readonly JournalLine[], logFile = ''): string {
   const lines = lastRun(journal);
   const manager = lines.filter(({ byManager }) => byManager);
+  const kill = manager.find(({ text }) => killed.test(text))?.text;
+  // The daemon has survived what it logged up to here.
+  const survived = lines.findLastIndex(({ text, byManager }) =>
+    byManager ? kill !== undefined && text.startsWith('Started ') : ownTftpFailed.test(text),
+  );
   const own = explain(
-    lines.filter(({ byManager }) => !byManager),
+    lines.slice(survived + 1).filter(({ byManager }) => !byManager),
     outputLines(logFile),
   );
-  const kill = manager.find(({ text }) => killed.test(text))?.text;
   if (own.isError) return kill === undefined ? own.text : `${kill}; ${own.text}`;
   const notable = manager.filter((line) => !line.isRoutine || explain([line]).isError);
   const ending = notable.find(({ text }) => !commonplace.test(text))?.text;

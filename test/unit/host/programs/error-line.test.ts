@@ -163,6 +163,22 @@ test("systemd's message about a killed daemon is quoted", async (t) => {
   t.equal(journalError(journal(`7 3 bad query\n1 4 ${killed}`)), `${killed}; bad query`);
 });
 
+test('an error that a daemon has survived is not given as the cause of its end', async (t) => {
+  const killed = 'xcatd.service: Main process exited, code=killed, status=9/KILL';
+  const [starting, started] = ['1 6 Starting xcatd.service...', '1 6 Started xcatd.service.'];
+  const tftp = [
+    '8 3 cannot bind to local IPv4 socket: Address already in use',
+    '7 3 ERROR: Can not execute command /usr/sbin/in.tftpd -v -l -s /tftpboot -m /etc/tftpmapfile4xcat.conf.',
+  ];
+  const cause = (...lines: string[]) => journalError(journal(lines.join('\n')));
+  t.equal(cause(starting, ...tftp, started, `1 4 ${killed}`), killed);
+  t.equal(cause(starting, started, ...tftp, `1 4 ${killed}`), killed);
+  t.equal(cause(starting, '7 3 cannot load a plugin', started, `1 4 ${killed}`), killed);
+  t.equal(cause(starting, ...tftp, '7 3 cannot fork', failed), 'cannot fork');
+  t.equal(cause(starting, '7 3 cannot fork', started, failed), 'cannot fork', 'a daemon may end just after it forks');
+  t.match(cause(starting, tftp[0], failed), /^cannot bind/, "for the service tftp, in.tftpd's error is the cause");
+});
+
 test("a daemon's own log file is quoted if the journal has no error", async (t) => {
   const logFile = 'FATAL:  the database system is starting up\nPANIC:  could not locate a valid checkpoint record';
   t.equal(
