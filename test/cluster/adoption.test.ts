@@ -143,7 +143,7 @@ test('the removal keeps all services and data', async (t) => {
   await remove(site.other(active));
   t.strictSame(site.holders(), [], 'the virtual address is gone');
   await nodesBoot(t, ownAddresses(active));
-  await consoleServerIs(t, [active.name, active.address]);
+  await consolesAreLocal(t);
   await nothingIsLost(t, active.address);
   await schedulerRuns(t);
   await qemuNodeBoots(t);
@@ -174,7 +174,7 @@ async function clusterServes(t: Test, node?: LabNode): Promise<void> {
   await usesOnlyListed(t, site);
   await sshIsQuiet(t, site);
   await nodesBoot(t, virtualAddresses);
-  await consoleServerIs(t, [site.lab.vipHostname, site.lab.vip]);
+  await consolesAreLocal(t);
   await nothingIsLost(t, site.lab.vip);
   await schedulerRuns(t);
   await qemuNodeBoots(t);
@@ -221,9 +221,9 @@ async function qemuNodeBoots(t: Test): Promise<void> {
   await t.resolves(hasBooted, 'the virtual machine has booted', { consoleText });
 }
 
-async function consoleServerIs(t: Test, names: readonly string[]): Promise<void> {
-  const server = /conserver=(\S+)/.exec(await site.xcat(active, 'lsdef', 'cn1', '-i', 'conserver'))?.[1];
-  t.ok(names.includes(server ?? ''), `the console server of cn1 is ${server}`);
+async function consolesAreLocal(t: Test): Promise<void> {
+  const shown = await site.xcat(active, 'lsdef', 'cn1', '-i', 'conserver');
+  t.match(shown, /^ *conserver=$/m, "cn1's console server is xCAT's default, which rcons reaches without ssh");
 }
 
 /** Asserts that the scheduler runs only on the active node and has all earlier jobs, then adds a job. */

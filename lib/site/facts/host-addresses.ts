@@ -1,9 +1,11 @@
+import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
 import { staticHostname } from '../../host/names/static-hostname';
 import { heldAddresses } from '../../host/network/addresses';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
+import { attachedSet } from '../../xcat/attached';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { type Addressing, type PairNetwork, pairAddressing } from '../../xcat/references/addressing';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
@@ -31,7 +33,8 @@ export async function pairHere(
   deadline: Deadline,
 ): Promise<PairNetwork> {
   const domain = enabledRows(tables, 'site').find(({ key }) => key === 'domain')?.value;
-  return { virtual, held: await heldAddresses(deadline), hosts: readHosts(), domain };
+  const hostName = attachedSet() || isHostnameFixed() ? currentHostname() : undefined;
+  return { virtual, held: await heldAddresses(deadline), hosts: readHosts(), domain, hostName };
 }
 
 /** Which addresses and names belong to a single host, and the virtual ones that replace them. Throws system errors. */

@@ -143,5 +143,6 @@ function tablesOrSkip(facts: Facts): Tables {
 function wrongText({ table, object, attribute, found, wanted }: AttributeChange): string {
   const where = table === 'site' ? 'site' : `${table} ${object}`;
   const kind = attribute === 'master' && !isIPv4(found) ? ', which is no address' : '';
-  return `${where}: ${attribute} is ${redact(found) || 'empty'}${kind}, expected ${redact(wanted)}`;
+  const why = attribute === 'conserver' ? " (with goconserver, rcons asks for root's password)" : '';
+  return `${where}: ${attribute} is ${redact(found) || 'empty'}${kind}, expected ${redact(wanted) || 'empty'}${why}`;
 }

@@ -19,6 +19,10 @@ export interface Addressing {
   /** The further virtual addresses; after a removal they are `retired`. */
   readonly extraVips: readonly string[];
   readonly retired: readonly string[];
+  /** The names of the virtual addresses. Empty for a removal, which has them in `exchange`. */
+  readonly virtualNames: readonly string[];
+  /** The host name of the active node, if that is a virtual one. */
+  readonly hostName: string | undefined;
   readonly exchange: ServerReplacements;
   /** Addresses and names of individual hosts in networks that have no virtual address to replace them. */
   readonly stranded: readonly string[];
@@ -37,6 +41,17 @@ export interface PairNetwork {
   readonly hosts: string;
   /** site.domain. */
   readonly domain: string | undefined;
+  /** The host name of the active node. By default it is that of the main virtual address. */
+  readonly hostName?: string | undefined;
+}
+
+/** Whether an address or name is one of the management node or of its hosts. */
+export function isManagementNode(
+  host: string,
+  { master, extraVips, exchange, stranded, resolved }: Addressing,
+): boolean {
+  const words = [host.toLowerCase(), resolved.get(host.toLowerCase()) ?? ''];
+  return words.some((word) => exchange.has(word) || [master, ...extraVips, ...stranded].includes(word));
 }
 
 /** For a pair: each address and name of its hosts is replaced by the virtual address in the same network. */
@@ -45,7 +60,7 @@ export function pairAddressing(
   hostNames: readonly string[],
   hostAddresses: readonly string[],
 ): Addressing {
-  const { virtual, hosts } = pair;
+  const { virtual, hosts, hostName = virtual[0].hostname ?? '' } = pair;
   const master = virtual[0].ip;
   const isOwn = (ip: string) => isIPv4(ip) && !ip.startsWith('127.') && !virtual.some((one) => one.ip === ip);
   const networks = pair.held
@@ -59,11 +74,14 @@ export function pairAddressing(
   }
   for (const name of spellings(hostNames, pair)) servers.set(name, servers.get(name) ?? master);
   // A host's former name may have gone to the virtual address, together with its former address.
-  for (const name of virtual.flatMap((one) => namesOf(one, pair))) servers.delete(name);
+  const virtualNames = virtual.flatMap((one) => namesOf(one, pair));
+  for (const name of virtualNames) servers.delete(name);
   return {
     master,
     extraVips: virtual.slice(1).map(({ ip }) => ip),
     retired: [],
+    virtualNames,
+    hostName: virtualNames.includes(hostName.toLowerCase()) ? hostName : undefined,
     exchange: new Map([...servers].flatMap(([word, server]) => (server === undefined ? [] : [[word, server]]))),
     stranded: [...servers].flatMap(([word, server]) => (server === undefined ? [word] : [])),
     networks,
@@ -87,7 +105,8 @@ export function singleHostAddressing(pair: PairNetwork): Addressing | undefined 
   const master = exchange.get(virtual[0].ip);
   if (master === undefined) return undefined;
   const retired = virtual.slice(1).map(({ ip }) => ip);
-  return { master, extraVips: [], retired, exchange, stranded: [], networks: [], resolved: resolvedNames(pair.hosts) };
+  const names = { virtualNames: [], hostName: undefined, resolved: resolvedNames(pair.hosts) };
+  return { master, extraVips: [], retired, exchange, stranded: [], networks: [], ...names };
 }
 
 /** After a change of the main address: the new one replaces the former one, and the former name if that has changed too. */

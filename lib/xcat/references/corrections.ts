@@ -4,6 +4,7 @@ import { nodeRange } from '../node-range';
 import { type AttributeChange, missingMaster, wrongServers, wrongSiteAttributes, wrongTftpServers } from '../tables';
 import type { Addressing } from './addressing';
 import { cellTexts } from './change';
+import { consoleServerChanges } from './console-servers';
 import { missingServerAttributes, nodesOf, strandedNodes } from './defaults';
 import { extraNetworkServers } from './extra-networks';
 import { cellOf, exchangedAttributes, rowsByKey, type TableRows, withChanges } from './rows';
@@ -43,6 +44,7 @@ export function corrections(
   const rules: ((now: TableRows) => AttributeChange[])[] = [
     () => first,
     (now) => exchangedAttributes(now, exchange),
+    (now) => consoleServerChanges(now, addressing),
     ({ site = [], noderes = [], networks = [] }) => [
       ...wrongSiteAttributes(site, noderes, master, single),
       ...wrongTftpServers(networks, master, single, ofServiceNodes),

@@ -1,7 +1,7 @@
 import { wordsOf } from '../../ocf/parameters';
 import type { Row } from '../client';
 import { meansOwnServer, networkContains } from '../tables';
-import type { Addressing } from './addressing';
+import { type Addressing, isManagementNode } from './addressing';
 import { type Node, nodesOf } from './defaults';
 import { enabledRows, type TableRows } from './rows';
 
@@ -10,11 +10,6 @@ import { enabledRows, type TableRows } from './rows';
 interface ServiceNode extends Node {
   /** Whether a column of the servicenode table is on for it. */
   readonly runs: (service: 'dhcpserver' | 'tftpserver') => boolean;
-}
-
-function isManagementNode(host: string, { master, extraVips, exchange, stranded, resolved }: Addressing): boolean {
-  const words = [host.toLowerCase(), resolved.get(host.toLowerCase()) ?? ''];
-  return words.some((word) => exchange.has(word) || [master, ...extraVips, ...stranded].includes(word));
 }
 
 function serviceNodesIn(tables: TableRows, addressing: Addressing): ServiceNode[] {

@@ -82,8 +82,14 @@ export const xcatDefects: readonly Defect[] = [
   {
     id: 'tables-address',
     state: 'warning',
-    evidence: /^nodehm cn1: conserver is mn1, expected 10\.88\.0\.100$/,
+    evidence: /^nodehm cn1: conserver is mn1, expected empty /,
     look: tables({ nodehm: [{ node: 'cn1', conserver: 'mn1' }] }),
+  },
+  {
+    id: 'tables-address',
+    state: 'warning',
+    evidence: /^nodehm cn1: conserver is 10\.88\.0\.100, expected empty .*rcons asks for root's password/,
+    look: tables({ nodehm: [{ node: 'cn1', conserver: '10.88.0.100' }] }),
   },
   {
     id: 'tables-address',

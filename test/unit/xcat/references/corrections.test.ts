@@ -51,7 +51,7 @@ test('a host is found in every kind of column, of nodes and of groups', async (t
       `noderes rack xcatmaster=${secondVip}`,
       `noderes rack nfsserver=${vip}`,
       `noderes rack monserver=${vip},${vip}`,
-      `nodehm cn1 conserver=${vip}`,
+      'nodehm cn1 conserver=',
       `bootparams cn1 addkcmdline=quiet syslog.server=${vip}`,
       `chain compute chain=runcmd=bmcsetup,runimage=http://${vip}/install/fw.tgz,standby`,
       `linuximage img dump=nfs://${vip}/install/dump`,
@@ -130,11 +130,11 @@ test('in a network without a virtual address nothing is changed, and it is repor
 test('all nodes that cannot be corrected are listed as a node range', async (t) => {
   const numbers = Array.from({ length: 130 }, (_item, index) => index + 1);
   const noderes = [all, { node: 'ib', netboot: 'pxe' }];
-  const nodehm = numbers.map((number) => ({ node: `ib${number}`, conserver: 'mn1-ib' }));
-  const tables = { ...nodes(...numbers.map((number) => `ib${number} ib 10.90.0.${number + 10}`)), noderes, nodehm };
+  const iscsi = numbers.map((number) => ({ node: `ib${number}`, server: 'mn1-ib' }));
+  const tables = { ...nodes(...numbers.map((number) => `ib${number} ib 10.90.0.${number + 10}`)), noderes, iscsi };
   t.same(uncorrectable({ site, networks, ...tables }, addressing), [
     "ib[1-130] boot from a host's own address",
-    'nodehm ib[1-130]: conserver is mn1-ib',
+    'iscsi ib[1-130]: server is mn1-ib',
   ]);
 });
 
@@ -151,7 +151,7 @@ test('a removal reverses the corrections, and adds no xcatmaster', async (t) => 
     'networks b tftpserver=10.89.0.1',
     'networks b nameservers=10.89.0.1',
     'noderes cn1 nfsserver=10.89.0.1',
-    'nodehm cn1 conserver=10.88.0.1',
+    'nodehm cn1 conserver=',
   ]);
 });
 
@@ -160,7 +160,7 @@ test('the plan for 10,000 nodes is short, and shows no password', async (t) => {
   const linuximage = [{ imagename: 'img', pkgdir: 'http://user:Secret@mn1/os' }];
   const lines = changeLines(corrections({ site, networks, noderes: [all], nodehm, linuximage }, addressing));
   t.same(lines.slice(4), [
-    `chtab node=n4 nodehm.conserver=${vip} (now mn1)`,
+    'chtab node=n4 nodehm.conserver= (now mn1)',
     'and nodehm.conserver in 9995 more rows: n[5-9999]',
     `chtab imagename=img linuximage.pkgdir=http://user:***@${vip}/os (now http://user:***@mn1/os)`,
   ]);
