@@ -39,18 +39,28 @@ function describeDrillPlan(plan: DrillPlan): string {
   return `${[plan.readiness, ...steps, `services: ${[...plan.services, ...plan.units].join(', ')}`].join('\n')}\n`;
 }
 
-/** Formats the report: each step with the results of its service tests, then the overall result. */
-export function describeDrill({ result, from, to, activeNode, steps, services }: DrillReport): string {
+/** Formats the report: each step with the results of its service tests, then the overall result and what it does not cover. */
+export function describeDrill({ result, from, to, activeNode, steps, services, unasked }: DrillReport): string {
+  const proofs = [...services, ...unasked.map((one) => ({ ...one, result: 'skipped' }))];
   const mark = (outcome: string): string => (outcome === 'failed' ? 'FAILED' : outcome).padEnd(8);
   const asked: Readonly<Record<string, string>> = { prove: to, 'prove-back': from };
   const lines = steps.flatMap((step) => [
     `${mark(step.result)}${step.title} (${step.seconds.toFixed(1)} s)${step.detail && `: ${step.detail}`}`,
-    ...services
+    ...proofs
       .filter(({ node }) => node === asked[step.id])
       .map((proof) => `        ${mark(proof.result)}${proof.service.padEnd(12)} ${proof.detail}`),
   ]);
   const standing =
     activeNode === null ? 'no node is known to be active: see xcatha-setup status' : `${activeNode} is the active node`;
   const wayBack = activeNode === to ? `; xcatha-failover --activate on ${from} moves the management node back` : '';
-  return `${[...lines, `drill ${result}: ${standing}${wayBack}`].join('\n')}\n`;
+  const gaps = notAskedText(proofs.filter((proof) => proof.result === 'skipped'));
+  return `${[...lines, `drill ${result}: ${standing}${gaps}${wayBack}`].join('\n')}\n`;
+}
+
+/** Such as `; not asked: ntp, dhcpd on mn1`. A service that was skipped on both nodes is given without one. */
+function notAskedText(skipped: DrillReport['unasked']): string {
+  const names = skipped.map(({ service, node }) =>
+    skipped.some((other) => other.service === service && other.node !== node) ? service : `${service} on ${node}`,
+  );
+  return names.length === 0 ? '' : `; not asked: ${[...new Set(names)].join(', ')}`;
 }

@@ -98,5 +98,5 @@ test("the example drill has the format of a drill's report", async (t) => {
       detail,
     })),
   );
-  t.equal(example, describeDrill({ result, from: 'mn1', to: 'mn2', activeNode: 'mn1', steps, services }));
+  t.equal(example, describeDrill({ result, from: 'mn1', to: 'mn2', activeNode: 'mn1', steps, services, unasked: [] }));
 });

@@ -6,6 +6,7 @@ import { Failure, messageOf } from '../../ocf/failure';
 import { clearFailedDrill, noteFailedDrill } from '../../readiness/failed-drill';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
+import type { ServiceName } from '../../services/catalogue';
 import { queryCluster } from '../../site/facts/cluster';
 import { forecastMove } from '../../site/facts/forecast';
 import { type Finding, findingText, listText, mergeFindings } from '../../site/finding';
@@ -17,6 +18,7 @@ import { requireCleanMove } from '../incidents';
 import type { FailoverIo } from '../plan';
 import { waitForRequests } from '../requests';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
+import { coverageOn, type Unasked } from './coverage';
 import { startGuard } from './guard';
 import type { DrillPlan } from './plan';
 import { type Proof, prove, proveServiceNodes, type ServedUrl, servedUrls } from './proofs';
@@ -42,6 +44,8 @@ export interface DrillReport {
   readonly readiness: string;
   readonly steps: readonly Step[];
   readonly services: readonly (Proof & { readonly node: string })[];
+  /** The services and units that were not in use, and so are not in `services`. */
+  readonly unasked: readonly (Unasked & { readonly node: string })[];
 }
 
 /** How long the formerly active node may take to become eligible again, for example until its DRBD copy has a promotion score. */
@@ -65,6 +69,9 @@ export function stepTitles({ home, standby, ip }: DrillPlan): Record<StepId, str
 export class Drill {
   private readonly steps: Step[] = [];
   private readonly proofs: DrillReport['services'][number][] = [];
+  private readonly unasked: DrillReport['unasked'][number][] = [];
+  /** What was asked on the first node is asked on the second too. */
+  private services: readonly ServiceName[];
   private site: SiteTable = unknownSite;
   private urls: readonly ServedUrl[] = [];
   /** The service nodes that did not work before the first move. They fail the drill, but say nothing about a node's readiness. */
@@ -75,7 +82,9 @@ export class Drill {
     private readonly plan: DrillPlan,
     private readonly work: FailoverIo,
     private readonly waitMs?: number,
-  ) {}
+  ) {
+    this.services = plan.services;
+  }
 
   /** @throws Failure as startGuard and requestMove, before anything has moved. */
   async run(): Promise<DrillReport> {
@@ -102,7 +111,8 @@ export class Drill {
     if (activeNode === home && !stop.aborted) await this.step('prove-back', () => this.proveOn(home));
     const hasPassed = activeNode === home && this.steps.every(({ result }) => result === 'passed');
     const result = stop.aborted ? 'interrupted' : hasPassed ? 'passed' : 'failed';
-    return { result, from: home, to: standby, activeNode, readiness, steps: this.steps, services: this.proofs };
+    const { steps, proofs: services, unasked } = this;
+    return { result, from: home, to: standby, activeNode, readiness, steps, services, unasked };
   }
 
   /** Runs and records one step. Returns whether it passed. Never throws. */
@@ -156,8 +166,10 @@ export class Drill {
   }
 
   private async proveOn(node: string): Promise<void> {
-    const { found, ip, extraIps, services, units } = this.plan;
+    const { found, ip, extraIps, units, parameters, directory } = this.plan;
     await this.readSite();
+    const { services, unasked } = await coverageOn(node, this.services, parameters, directory, Deadline.in(lookMs));
+    this.services = services;
     const target = {
       ip,
       extraIps,
@@ -175,8 +187,11 @@ export class Drill {
     if (now.activeNode !== node) throw new Error(`the management node did not stay on ${node}`);
     const proofs = [...answers.flat(), ...units.map((id) => unitProof(id, now))];
     this.proofs.push(...proofs.map((proof) => ({ node, ...proof })));
+    const stopped = now.units.filter(({ id }) => !units.includes(id)).map(({ id }) => stoppedUnit(id));
+    this.unasked.push(...[...unasked, ...stopped].map((one) => ({ node, ...one })));
     const failing = proofs.filter(({ result }) => result === 'failed');
-    const caused = failing.filter(({ service }) => !this.failedBefore.includes(service));
+    const wereDown = services.filter((service) => !this.plan.services.includes(service));
+    const caused = failing.filter(({ service }) => ![...this.failedBefore, ...wereDown].includes(service));
     if (caused.length === 0) await clearFailedDrill(node);
     else await this.noteFailure(node, caused.map(({ service, detail }) => `${service}: ${detail}`).join(', '));
     if (failing.length === 0) return;
@@ -223,4 +238,8 @@ function unitProof(id: string, { units }: Situation): Proof {
   const runs = units.some((unit) => unit.id === id && isStarted(unit));
   const detail = `resource ${id}: ${runs ? 'started' : 'not started'}`;
   return { service: id.slice(unitPrefix.length), result: runs ? 'passed' : 'failed', detail };
+}
+
+function stoppedUnit(id: string): Unasked {
+  return { service: id.slice(unitPrefix.length), detail: `resource ${id} was not started before the drill` };
 }

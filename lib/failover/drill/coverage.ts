@@ -1,0 +1,51 @@
+import type { Deadline } from '../../ocf/deadline';
+import { isIndependent, type ServiceName, serviceNames } from '../../services/catalogue';
+import { isConsoleServer } from '../../services/consoles';
+import { installedOn } from '../../services/required/reports';
+import { installedServices } from '../../services/required/required-services';
+import { roleServices } from '../../services/required/role-services';
+import type { FailoverState } from '../failover-state';
+
+/** A service that a drill has sent no request, with the reason. */
+export interface Unasked {
+  readonly service: string;
+  readonly detail: string;
+}
+
+/** The services that a drill asks on one node, and the others that the management node could run there. */
+export interface Coverage {
+  readonly services: readonly ServiceName[];
+  readonly unasked: readonly Unasked[];
+}
+
+/** The services that only the plan chooses, and why it leaves them out. */
+const reasons: Partial<Record<ServiceName, string>> = {
+  ntp: 'it did not serve the time before the drill',
+  tftp: 'in.tftpd is not installed',
+};
+
+/**
+ * Returns the coverage on the node that has just become active. To the services that are `known` to the drill it adds those that the start
+ * there has run or tried to run, such as one that was down when the drill began. Never throws.
+ */
+export async function coverageOn(
+  node: string,
+  known: readonly ServiceName[],
+  parameters: FailoverState['parameters'],
+  directory: string,
+  deadline: Deadline,
+): Promise<Coverage> {
+  const reported = await roleServices(parameters, node, directory, deadline);
+  const recorded = await roleServices(parameters, undefined, directory, deadline);
+  const started = [...(reported?.running ?? []), ...(recorded?.running ?? [])].map(({ name }) => name);
+  const services = serviceNames.filter((name) => known.includes(name) || (!reasons[name] && started.includes(name)));
+  const installed = [...((await installedOn(node, deadline)) ?? []), ...installedServices()].map(({ name }) => name);
+  const isThere = (name: ServiceName) => installed.includes(name) || !isIndependent(name);
+  // xCAT uses one console server. An NFS server that the record lacks exports nothing of the management node.
+  const isUnused = (name: ServiceName) =>
+    isConsoleServer(name) ? services.some(isConsoleServer) : name === 'nfs' && recorded !== undefined;
+  const unasked = (reported?.asked ?? serviceNames)
+    .filter((name) => !services.includes(name) && isThere(name) && !isUnused(name))
+    .map((service) => ({ service, detail: reasons[service] ?? `${node} does not report it as running` }));
+  return { services, unasked };
+}
