@@ -131,7 +131,7 @@ export function isChanging(state: string, since: number, now: number): boolean {
 
 /**
  * Stops a unit and its sockets: first gracefully, then with SIGKILL, and verifies that no process is left. In between, the main process is
- * sent `hurry`, the daemon's signal for an immediate shutdown, if it has one.
+ * sent `hurry`, the daemon's signal for an immediate shutdown, if it has one. The unit is not left failed.
  * @throws Failure `unit-stop` if processes remain.
  */
 export async function stopUnit(unit: string, deadline: Deadline, politeMs: number, hurry?: string): Promise<void> {
@@ -148,6 +148,22 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
   if (!unitEnded(unit)) await killUnit(unit, deadline);
   // systemd considers a unit that we killed as failed, and may restart it.
   if (code !== 0 && code !== notLoaded && !timedOut) await ask();
+  await clearFailure(unit, deadline.within(2000));
+}
+
+/**
+ * A daemon that had to be killed, or that ends with an error code, would leave its host "degraded"; its journal keeps the record. If a busy
+ * systemd never got the request to stop it, a restart is pending too.
+ */
+async function clearFailure(unit: string, deadline: Deadline): Promise<void> {
+  let state = '';
+  const hasSettled = async () => {
+    [state = ''] = (await unitStates([unit], deadline)) ?? [];
+    return !/^ActiveState=(active|deactivating)$/m.test(state);
+  };
+  await waitUntil(hasSettled, deadline, 20);
+  if (/^SubState=auto-restart/m.test(state)) await askToStop([unitName(unit)], deadline, deadline.remaining());
+  if (crashed.test(state)) await systemctl(['reset-failed', unitName(unit)], deadline);
 }
 
 async function socketsOf(unit: string, deadline: Deadline): Promise<string[]> {

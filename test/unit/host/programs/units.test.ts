@@ -2,7 +2,9 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { installedUnit } from '../../../../lib/host/programs/unit-files';
-import { isChanging } from '../../../../lib/host/programs/units';
+import { isChanging, stopUnit } from '../../../../lib/host/programs/units';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { machine } from '../../agents/machine';
 
 test('a unit in transition is distinguished from one that is down', async (t) => {
   const state = (active: string, changed: number, job = '') =>
@@ -35,3 +37,21 @@ test("a unit alias, such as Debian's nfs-kernel-server, resolves to the real uni
   t.equal(found('gone'), 'gone');
   t.equal(found('ntpd'), undefined);
 });
+
+for (const [how, states, verbs] of [
+  ['ends with an error code', ['failed failed'], ['stop', 'reset-failed']],
+  ['is seen to be dead only later', ['deactivating stop-sigterm', 'failed failed'], ['stop', 'reset-failed']],
+  ['is about to be restarted', ['active running', 'activating auto-restart'], ['stop', 'stop', 'reset-failed']],
+  ['ends cleanly', ['inactive dead'], ['stop']],
+] as const) {
+  test(`a stop leaves an inactive unit if the daemon ${how}`, async (t) => {
+    const shown = states.map((state) => `ActiveState=${state.replace(' ', '\nSubState=')}\n`);
+    const systemctl = (args: readonly string[]) => (args.join().includes('ActiveState') ? shown.shift() : '');
+    const mn1 = machine(t, { programs: { systemctl } });
+    await stopUnit('goconserver', Deadline.in(60_000), 200);
+    t.strictSame(
+      mn1.changes(),
+      verbs.map((verb) => `systemctl ${verb} goconserver.service`),
+    );
+  });
+}
