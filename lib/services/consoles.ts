@@ -16,9 +16,11 @@ import { isGeneratedByXcat, runBy, type Service } from './service';
 export const conserverFile = '/etc/conserver.cf';
 /** Written by makegocons, which marks it in the first line. */
 const goconserverFile = '/etc/goconserver/server.conf';
+/** makegocons installs it only once, on the host where it first runs. */
+export const rotationFile = '/etc/logrotate.d/goconserver';
 
 /** The stop timeout is short: console servers have only connections to close, and would wait seconds for unresponsive BMCs. */
-const common = { family: 'consoles', supervisor: 'cluster', politeMs: 200 } as const;
+const common = { family: 'consoles', supervisor: 'systemd', politeMs: 200 } as const;
 
 export const conserver: Service = {
   ...runBy({
@@ -30,6 +32,8 @@ export const conserver: Service = {
   ...common,
   tcp: [782],
   settings: debianSettings,
+  // Without a console it exits with 0, as it does on SIGTERM, and would be restarted for ever.
+  hooks: () => ['Restart=on-abort'],
   data: { directories: [], files: [conserverFile], accounts: [] },
   generator: { writes: [conserverFile], before: [['makeconservercf']] },
   // conserver exits at once if its configuration defines no console. An included file may define them.
@@ -70,7 +74,9 @@ export const goconserver: Service = {
   ...runBy(['goconserver']),
   ...common,
   tcp: [12429, 12430],
-  data: { directories: ['/etc/goconserver', '/var/lib/goconserver'], accounts: [] },
+  // Its exit code on SIGTERM. The journal would report every stop as a failure.
+  hooks: () => ['SuccessExitStatus=1'],
+  data: { directories: ['/etc/goconserver', '/var/lib/goconserver'], files: [rotationFile], accounts: [] },
   generator: { writes: [goconserverFile], before: [['makegocons']], idleMessage: /not get any console request entry/ },
   // With the configuration that its package ships, any local user could run commands as root.
   idleReason: () => (isGeneratedByXcat(readLocalFile(goconserverFile)) ? undefined : 'no node has a console'),

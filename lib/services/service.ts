@@ -39,7 +39,7 @@ export interface Service {
   readonly inKernel?: boolean;
   /** Returns lines for the [Service] section of one of its units, while the cluster owns it. */
   readonly settings?: (unit: UnitDefinition) => readonly string[];
-  /** Further [Service] lines that run xcatha itself. Unlike `settings`, they do not stay after a removal. */
+  /** Further [Service] lines, such as those that run xcatha itself. Unlike `settings`, they do not stay after a removal. */
   readonly hooks?: (unit: UnitDefinition) => readonly string[];
   /** While the cluster owns its unit, a stop does not wait for its clients. */
   readonly stopsAtOnce?: boolean;

@@ -9,8 +9,9 @@ const directives: Readonly<Record<string, string>> = {
   // ExecCondition is a backport, which EL8 has from 8.3 on.
   Service: `EnvironmentFile ExecCondition ExecReload ExecStart ExecStartPost ExecStartPre ExecStop ExecStopPost GuessMainPID
     KillMode=control-group KillMode=mixed KillMode=process KillSignal LogLevelMax Nice PIDFile RemainAfterExit Restart=always Restart=no
-    Restart=on-failure RestartForceExitStatus RestartSec RuntimeDirectory RuntimeDirectoryPreserve StandardError=journal
-    StandardInput=socket StartLimitInterval SyslogIdentifier SyslogLevel TimeoutStartSec TimeoutStopSec Type=forking Type=oneshot User`,
+    Restart=on-abort Restart=on-failure RestartForceExitStatus RestartSec RuntimeDirectory RuntimeDirectoryPreserve StandardError=journal
+    StandardInput=socket StartLimitInterval SuccessExitStatus SyslogIdentifier SyslogLevel TimeoutStartSec TimeoutStopSec Type=forking
+    Type=oneshot User`,
   Socket: 'Accept ExecStartPost ExecStopPost FreeBind ListenStream MaxConnections Transparent TriggerLimitIntervalSec',
   Path: 'PathChanged',
   Timer: 'AccuracySec OnActiveSec OnUnitInactiveSec',

@@ -21,6 +21,7 @@ import {
 import { dropSavedSite, saveInitialSite, saveSite } from '../../role-state/saved-site';
 import { definedNodes, readSite, type SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
+import { correctLogRotation } from '../console-logs';
 import { reloadConserverIfChanged, saveConsoleServer } from '../consoles';
 import { makeTimeConfigPermanent, restoreOwnTimeConfig, saveTimeConfig, timeConfigFiles } from '../ntp/time-config';
 import { flushHookFile, removeFlushHook } from '../xcatd/flush-hook';
@@ -135,6 +136,7 @@ export const roleFiles: readonly RoleFile[] = [
       stopping: ({ roleState }) => saveConsoleServer(roleState),
     },
   },
+  { what: 'the rotation of the console logs', restoreOwn: { after: 'xcatd', run: correctLogRotation } },
   {
     what: "the list of xCAT's nodes",
     save: {

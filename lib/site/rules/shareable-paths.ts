@@ -1,5 +1,6 @@
 import { absolutePathProblem, isBelow, trimSlash } from '../../host/files/paths';
 import { catalogue } from '../../services/catalogue';
+import { rotationFile } from '../../services/consoles';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
 
 const below = (top: string, names: string): string[] => names.split(' ').map((name) => `${top}/${name}`);
@@ -40,7 +41,8 @@ export function sharePathProblem(text: string, { directory, database, shares }: 
   };
   const ofServices = Object.values(catalogue).flatMap(({ data }) => [
     ...(data?.directories ?? []),
-    ...(data?.files ?? []),
+    // Up to 0.4.0, sharing it was the only way to have it on both hosts.
+    ...(data?.files ?? []).filter((file) => file !== rotationFile),
   ]);
   return (
     overlap(hostPaths, 'needed by each host for itself') ??

@@ -8,7 +8,7 @@ import { act, agent, below, type Cases, monitorUntil, never, running, startBelow
 export const life: Cases = {
   'start and stop are idempotent': startAndStop,
   'the monitor detects a stopped or killed service': losses,
-  'systemd restarts a killed network service, and no other': restartedBySystemd,
+  'systemd restarts a killed network service or console server, and no other': restartedBySystemd,
   'the deep monitor detects a web server that does not serve /install': webServer,
   'the parameter services selects what is started': chosenServices,
   'stop ends suspended and stray xcatd processes': stopsStrayProcesses,
@@ -32,10 +32,9 @@ async function startAndStop(t: Test, agents: AgentNode): Promise<void> {
   for (const unit of units) {
     t.match((await node.exec(['systemctl', 'is-enabled', unit])).stdout, 'disabled', `${unit} does not start at boot`);
     const shown = await node.run(['systemctl', 'show', unit, '-p', 'Restart,RestartForceExitStatus,Before']);
-    const byCluster = ['xcatd', 'conserver-server'].includes(unit);
     const isDhcp = unit.includes('dhcp');
-    const bySystemd = isDhcp ? /^Restart=on-failure$/m : /^Restart=always$/m;
-    t.match(shown, byCluster ? /^Restart=no$/m : bySystemd, `who restarts ${unit}`);
+    const policy = { xcatd: 'no', 'conserver-server': 'on-abort' }[unit] ?? (isDhcp ? 'on-failure' : 'always');
+    t.match(shown, new RegExp(`^Restart=${policy}$`, 'm'), `who restarts ${unit}`);
     if (isDhcp) t.match(shown, /^RestartForceExitStatus=.*TERM/m, 'also after SIGTERM');
     t.match(shown, /^Before=.*resource-agents-deps\.target/m, `${unit} ends after pacemaker at shutdown`);
   }
@@ -87,7 +86,7 @@ async function restartedBySystemd(t: Test, agents: AgentNode): Promise<void> {
     (await node.run(['systemctl', 'show', '-p', 'MainPID', '--value', unit])).trim();
   const pids = () => Promise.all(units.map(pidOf));
   succeeds(t, await act(agents, 'start'));
-  for (const unit of ['named', 'isc-dhcp-server', 'apache2']) {
+  for (const unit of ['named', 'isc-dhcp-server', 'apache2', 'conserver-server']) {
     const before = await pids();
     await node.run(['systemctl', 'kill', '-s', 'KILL', unit]);
     succeeds(t, await agents.call(agent, 'monitor', {}, { interval: 20_000, timeoutMs: 30_000 }), `${unit} was killed`);
