@@ -35,6 +35,8 @@ import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { isNonXcatd, type NonXcatdService, startService } from '../../services/actions/start-service';
 import { catalogue, generatedFiles, isIndependent, serviceNames, unitsOf } from '../../services/catalogue';
+import { correctLogRotation } from '../../services/console-logs';
+import { isConsoleServer } from '../../services/consoles';
 import { roleFiles } from '../../services/data/role-files';
 import { readdressUnit, siteConfigurations } from '../../services/data/site-configuration';
 import { runningDhcp } from '../../services/dhcp/configuration';
@@ -340,15 +342,17 @@ export const restoreUnits: RemovalStep = {
   },
 
   async run({ context, warn }) {
-    const { enabled, running, idle } = unitsToRestore(context);
+    const { enabled, running, idle, withheld } = unitsToRestore(context);
     await enableAtBoot(enabled, Deadline.in(unitMs));
     const told = (error: Error) => warn(error.message);
+    if (withheld.includes('goconserver')) await correctLogRotation().catch(told);
     for (const unit of running) if (!runs(unit)) await startUnit(unit, Deadline.in(unitMs)).catch(told);
     for (const unit of idle) if (runs(unit)) await stopUnit(unit, Deadline.in(unitMs), gracefulStopMs).catch(told);
   },
 };
 
-function whyWithheld({ withoutStorage }: RemovalContext): string {
+function whyWithheld({ takesData, withoutStorage }: RemovalContext): string {
+  if (takesData) return 'xCAT now uses the other console server';
   return withoutStorage ? 'the data here is from before the set-up' : 'another host keeps xCAT';
 }
 
@@ -357,16 +361,24 @@ function runs(unit: string): boolean {
   return unit === nfs.units()[0] ? listeningPorts().has('tcp', nfsPort) : unitProcesses(unit).length > 0;
 }
 
-/** Returns `unitsBefore` without the `withheld` units, which would serve old data in competition with the host that keeps xCAT. */
+/** Returns `unitsBefore` without the `withheld` units, which would serve old data in competition with the services that xCAT keeps. */
 function unitsToRestore(
   context: RemovalContext,
 ): Record<'enabled' | 'running' | 'idle' | 'withheld', readonly string[]> {
   const { enabled, running, idle } = unitsBefore(context);
   const site = pastChanges(context.journal);
-  const competing = isSuperseded(context) ? [...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
+  const superseded = isSuperseded(context) ? [...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
+  const competing = [...superseded, ...staleConsoleServers(context)];
   const withheld = [...new Set([...enabled, ...running])].filter((unit) => competing.includes(unit));
   const restored = (units: readonly string[]) => units.filter((unit) => !withheld.includes(unit));
   return { enabled: restored(enabled), running: restored(running), idle, withheld };
+}
+
+/** A BMC has one serial session. A second console server takes it from the first, which still shows the console as connected. */
+function staleConsoleServers({ takesData }: RemovalContext): string[] {
+  const units = serviceNames.filter(isConsoleServer).flatMap(unitsOf);
+  if (!takesData) return units;
+  return units.some(runs) ? units.filter((unit) => !runs(unit)) : [];
 }
 
 /**

@@ -1,9 +1,10 @@
 import { join } from 'node:path';
-import { test } from 'tap';
+import { type Test, test } from 'tap';
 import { removalPlan } from '../../../../lib/setup/plan';
-import { unitsBefore } from '../../../../lib/setup/steps/services';
+import { restoreUnits, unitsBefore } from '../../../../lib/setup/steps/services';
 import { Journal } from '../../../../lib/site/journal';
 import type { RemovalContext } from '../../../../lib/steps/step';
+import { machine } from '../../agents/machine';
 
 /** The set-up's memo for a node that ran xCAT standalone, with named stopped. */
 const memo = { enabled: ['xcatd', 'isc-dhcp-server'], running: ['xcatd', 'isc-dhcp-server'], idle: ['named'] };
@@ -57,4 +58,45 @@ test('a removal understands the journal of a set-up by an earlier version', asyn
     state: 'todo',
     plan: ['restore /etc/xcat/cfgloc and mariadb', 'master=10.88.0.1'],
   });
+});
+
+const rule = (command: string) => `/var/log/consoles/*.log {\n  postrotate\n    ${command} || true\n  endscript\n}\n`;
+const rotationFile = '/etc/logrotate.d/goconserver';
+
+/** Restores the units of a node on which named and a console server ran before the set-up. `inUse` runs already. */
+async function restored(t: Test, before: string, where: 'first' | 'second' | 'keeper', inUse?: string) {
+  const units = Object.fromEntries(['named', 'conserver', 'goconserver'].map((unit) => [unit, { processes: [unit] }]));
+  const files = { [rotationFile]: rule('kill -HUP `systemctl show -p MainPID goconserver.service | cut -c9-`') };
+  const node = machine(t, { units, files });
+  if (inUse) node.systemd.systemctl(['start', inUse], '');
+  const memos = {
+    services: { enabled: ['named', before], running: ['named', before] },
+    data: where === 'second' ? undefined : {},
+  };
+  const journal = { pastMemo: (id: string) => memos[id], pastMemos: () => [] };
+  const context = { journal, takesData: where === 'keeper', set: 'set-1', database: 'sqlite' };
+  const { warnings } = await restoreUnits.check(context);
+  await restoreUnits.run({ context, warn: t.fail });
+  const isEnabled = node.systemd.systemctl(['is-enabled', before], '') === 'enabled';
+  return { running: node.systemd.running(), isEnabled, warnings, rotation: node.files()[rotationFile] };
+}
+
+for (const where of ['first', 'second'] as const)
+  for (const unit of ['goconserver', 'conserver'])
+    test(`a removal leaves ${unit} off on the ${where} host, if the other one keeps xCAT`, async (t) => {
+      const { rotation, ...state } = await restored(t, unit, where);
+      const warnings = [`left stopped and disabled, because another host keeps xCAT: ${unit}`];
+      t.strictSame(state, { running: ['named'], isEnabled: false, warnings });
+      if (unit === 'goconserver') t.equal(rotation, rule('systemctl reload goconserver.service'), 'no signal to PID 0');
+    });
+
+test('the host that keeps xCAT gets its console server back', async (t) => {
+  const { running, isEnabled, warnings } = await restored(t, 'goconserver', 'keeper');
+  t.strictSame([running, isEnabled, warnings], [['named', 'goconserver'], true, []]);
+});
+
+test('the host that keeps xCAT does not start the console server that the pair has replaced', async (t) => {
+  const { running, isEnabled, warnings } = await restored(t, 'conserver', 'keeper', 'goconserver');
+  t.strictSame([running, isEnabled], [['named', 'goconserver'], false]);
+  t.match(warnings, [/because xCAT now uses the other console server: conserver$/]);
 });
