@@ -43,6 +43,7 @@ export const extended: readonly string[] = [
   'cluster/extra-vips',
   'cluster/own-services',
   'cluster/drill-failures',
+  'cluster/consoles',
   'cluster/replacement-renamed',
   'cluster/life-sqlite',
   'cluster/life-mariadb',

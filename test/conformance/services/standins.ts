@@ -27,25 +27,51 @@ function standIn(files: readonly File[], afterwards: readonly string[] = []): St
   };
 }
 
-/** goconserver as xCAT uses it: two ports, and an exit code of 1 at an ordinary stop. */
+/**
+ * goconserver as xCAT uses it. It connects every console that it has stored as soon as it starts, answers on two ports, and ends with code
+ * 1 at an ordinary stop. systemd does not restart it.
+ */
 export const goconserver = standIn(
   [
     {
       path: '/usr/bin/goconserver',
       mode: 0o755,
       text: `#!/usr/bin/python3
-import signal, socket, sys
+import contextlib, select, signal, socket, subprocess, sys
 held = [socket.create_server(('', port)) for port in (12429, 12430)]
 signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-signal.pause()
+signal.signal(signal.SIGHUP, lambda *_: None)
+sessions = []
+for line in open('/var/lib/goconserver/consoles'):
+    with contextlib.suppress(OSError):
+        sessions.append(subprocess.Popen(line.split(), stdin=subprocess.PIPE))
+while True:
+    for server in select.select(held, [], [])[0]:
+        with contextlib.suppress(OSError), server.accept()[0] as client:
+            client.settimeout(1)
+            client.recv(4096)
+            client.sendall(b'connected; type ^Ec? for help\\n')
 `,
     },
     {
+      path: '/usr/bin/congo',
+      mode: 0o755,
+      text: '#!/bin/bash\nexec 3<>/dev/tcp/127.0.0.1/12430 && echo "$2" >&3 && cat <&3\n',
+    },
+    { path: '/etc/goconserver/server.conf', text: 'global:\n  host: 127.0.0.1\n' },
+    { path: '/var/lib/goconserver/consoles', text: '' },
+    {
       path: '/etc/systemd/system/goconserver.service',
-      text: '[Service]\nExecStart=/usr/bin/goconserver\n[Install]\nWantedBy=multi-user.target\n',
+      text: `[Service]
+ExecStart=/usr/bin/goconserver
+ExecReload=/bin/kill -HUP $MAINPID
+KillMode=process
+[Install]
+WantedBy=multi-user.target
+`,
     },
   ],
-  ['/etc/goconserver'],
+  ['/etc/goconserver', '/var/lib/goconserver', '/etc/logrotate.d/goconserver'],
 );
 
 /** The log of the NFS stand-ins: one line per call, with the state at that moment. */
