@@ -57,7 +57,8 @@ export function inNamespace(pid: number | undefined, program: string, args: read
 
 /**
  * Returns those of another namespace's mounts that would keep the file system of `directory` mounted after the host has unmounted it. An
- * unmount reaches only the copies that still follow a mount of the host, and only if nothing else is mounted in them.
+ * unmount reaches only the copies that still follow a mount of the host, and only if nothing else is mounted in them. Mounts
+ * that show nothing of `directory` are left to whoever else uses the disk.
  */
 export function mountsKeeping(
   directory: string,
@@ -66,14 +67,18 @@ export function mountsKeeping(
   theirs: readonly Mount[],
 ): Mount[] {
   const root = join(home.root, relative(home.mountPoint, directory));
-  const showsData = (mount: Mount) => mount.device === home.device && (root === '/' || isBelow(mount.root, [root]));
+  const isIn = (path: string, top: string) => top === '/' || isBelow(path, [top]);
+  const showsData = (mount: Mount) =>
+    mount.device === home.device && isIn(mount.root, home.root) && (isIn(mount.root, root) || isIn(root, mount.root));
   const kept = theirs.filter(showsData).flatMap((copy) => {
     const followed = ours.filter((mount) => follows(copy, mount));
     const original = mountAt(followed, copy.mountPoint) ?? followed[0];
     if (!original) return [copy];
-    const isOurs = ({ mountPoint }: Mount) =>
-      mountAt(ours, original.mountPoint + mountPoint.slice(copy.mountPoint.length)) !== undefined;
-    return theirs.filter((mount) => mount.mountPoint.startsWith(`${copy.mountPoint}/`) && !isOurs(mount));
+    return theirs.filter(({ mountPoint }) => {
+      if (!mountPoint.startsWith(`${copy.mountPoint}/`)) return false;
+      const name = mountPoint.slice(copy.mountPoint.length);
+      return isIn(join(copy.root, name), root) && !mountAt(ours, join(original.mountPoint, name));
+    });
   });
   return theirs.filter((mount) => kept.includes(mount));
 }

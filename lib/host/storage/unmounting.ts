@@ -91,8 +91,8 @@ export async function freeDisk(directory: string, deadline: Deadline, say: Say):
     });
   if (holders().length === 0) return;
   await unmountElsewhere(find, home, deadline, say);
-  // A namespace may be about to end, or still be under construction.
-  if (await waitUntil(() => holders().length === 0, deadline.within(endingMs))) return;
+  // The namespace may be about to end, as that of a container which the cluster is stopping too.
+  if (await waitUntil(() => holders().length === 0, deadline, 500)) return;
   const text = `${home.source} stays mounted in another mount namespace, so no other node may mount it`;
   throw new Failure('path-busy', `${text}: ${holders().join('; ')}`);
 }

@@ -48,7 +48,7 @@ function nodeWith(t: Test, { theirs, on = disk, theirRoot = root, users = 'user:
   }
   fs.symlinkSync('/', '/proc/700/root');
   return {
-    stop: () => node.run(agent, 'stop', { directory: '/shared' }),
+    stop: (directory = '/shared') => node.run(agent, 'stop', { directory }),
     commands: () => node.changes().filter((change) => change.startsWith('nsenter')),
   };
 }
@@ -80,6 +80,13 @@ for (const [what, theirs, how, path] of [
     ]);
   });
 }
+
+test('stop also unmounts a private copy of the disk if the shared directory is only a part of it', async (t) => {
+  const others = `13 11 8:16 /other /srv rw - ${disk}`;
+  const node = nodeWith(t, { theirs: [`12 11 8:16 / /shared rw - ${disk}`, others] });
+  t.strictSame(await node.stop('/shared/xcat'), success);
+  t.strictSame(node.commands().slice(1), [`nsenter --mount --target=700 umount ${plainly} --recursive /shared`]);
+});
 
 const busy = { code: 1, reason: /path-busy.*\/dev\/sdb stays mounted .*: \/install for chronyd \(700\)$/ };
 
