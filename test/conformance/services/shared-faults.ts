@@ -10,6 +10,9 @@ export const sharedFaults: Cases = {
   'errors in an include, a zone and conserver.cf are reported before the next start': unloadedErrors,
   'a switch to Kea is followed, and a typing error in its file stops only DHCP': keaTypo,
   'a stopped name server is started again, and fails the monitor if this host cannot run it': stoppedServer,
+  'a name server that lacks a library fails the monitor, even after an edit': brokenHost,
+  'a takeover regenerates the zones that an interrupted makedns -n has deleted': deletedZones,
+  'a reload that Kea refuses is reported, and not accepted': refusedReload,
   'a policy that denies root fails neither a monitor nor a start': deniedRoot,
   'a monitor does not fail during a restart, or after a change of domain or port': ordinaryChanges,
 };
@@ -25,6 +28,12 @@ async function takeOver(t: Test, agents: AgentNode, parameters: Parameters): Pro
   succeeds(t, await act(agents, 'stop', parameters));
   await shell(agents, `sed -i 's/"boot":"/&other-/' ${sharedDirectory}/.xcatha/luggage/accepted-*.json`);
   succeeds(t, await act(agents, 'start', parameters), 'takeover');
+}
+
+/** Deletes the copy of an edit that a takeover has set aside, which ends the notice. */
+async function dropEdit(t: Test, agents: AgentNode, parameters: Parameters): Promise<void> {
+  await shell(agents, `rm -r ${sharedDirectory}/.xcatha/kept`);
+  succeeds(t, await agents.monitor(agent, parameters, 10), 'the notice ends with the copy');
 }
 
 /** Asserts that a monitor is degraded, and returns its reason. */
@@ -67,6 +76,9 @@ async function missingInterface(t: Test, agents: AgentNode): Promise<void> {
   for (const depth of [0, 10]) await degraded(t, agents, depth, 'config-rejected', /eth7.*site\.dhcpinterfaces/);
   await takeOver(t, agents, few);
   await degraded(t, agents, 0, 'config-replaced', /eth7/);
+  await takeOver(t, agents, few);
+  await degraded(t, agents, 10, 'config-replaced', /eth7/);
+  await dropEdit(t, agents, few);
   await shell(agents, `chdef -t site 'dhcpinterfaces=${before}'`);
 }
 
@@ -92,6 +104,7 @@ async function unloadedErrors(t: Test, agents: AgentNode): Promise<void> {
   await degraded(t, agents, 0, 'config-replaced', /own\.conf:1: /);
   const query = () => node.run(['dig', '+short', '@10.88.0.100', 'pdu.own.test']);
   t.equal(await waitFor(query, Boolean, 'the zone is loaded'), '10.88.0.77\n', 'the zone data is the newest');
+  await dropEdit(t, agents, chosen);
   await shell(agents, `sed -i /own.conf/d ${main}; rm ${include} ${zone}`);
 }
 
@@ -103,6 +116,7 @@ async function keaTypo(t: Test, agents: AgentNode): Promise<void> {
   await degraded(t, agents, 0, 'config-rejected', /kea-dhcp4\.conf:\d+/);
   await takeOver(t, agents, few);
   await degraded(t, agents, 0, 'config-replaced', /kea-dhcp4\.conf:\d+/);
+  await dropEdit(t, agents, few);
   await shell(agents, 'chtab -d key=dhcpbackend site');
 }
 
@@ -116,6 +130,43 @@ async function stoppedServer(t: Test, agents: AgentNode): Promise<void> {
   await shell(agents, 'systemctl daemon-reload; systemctl kill -s KILL named');
   ends(t, await agents.monitor(agent, few), 1, 'service-down');
   await shell(agents, `rm ${obstacle}; systemctl daemon-reload`);
+}
+
+async function brokenHost(t: Test, agents: AgentNode): Promise<void> {
+  succeeds(t, await act(agents, 'start', few));
+  const [, library] = /libisc[-.]\S* => (\S+)/.exec(await shell(agents, 'ldd /usr/sbin/named')) ?? [];
+  await shell(agents, `echo '# a comment' >>/etc/bind/named.conf; mount --bind /dev/null ${library}`);
+  await agents.node.exec(['systemctl', 'restart', 'named']);
+  const outcome = await agents.monitor(agent, few);
+  await shell(agents, `umount ${library}`);
+  ends(t, outcome, 1, 'service-down');
+}
+
+async function deletedZones(t: Test, agents: AgentNode): Promise<void> {
+  succeeds(t, await act(agents, 'start', few));
+  await shell(agents, `systemctl stop named; rm /etc/bind/named.conf /var/lib/bind/db.*`);
+  await takeOver(t, agents, few);
+  succeeds(t, await agents.monitor(agent, few, 10));
+}
+
+async function refusedReload(t: Test, agents: AgentNode): Promise<void> {
+  const [main, include] = ['/etc/kea/kea-dhcp4.conf', '/etc/kea/own.json'];
+  succeeds(t, await act(agents, 'start', few));
+  await shell(agents, 'chdef -t site dhcpbackend=kea dhcpinterfaces=eth0; systemctl stop isc-dhcp-server; makedhcp -n');
+  for (const depth of [0, 10]) succeeds(t, await agents.monitor(agent, few, depth));
+  await agents.node.writeFile(include, '# Only root may read this.\n', 0o600);
+  await shell(agents, `echo '<?include "${include}"?>' >>${main}; systemctl reload kea-dhcp4-server`);
+  const outcome = await waitFor(
+    () => agents.monitor(agent, few, 10),
+    ({ code }) => code !== 0,
+    'the monitor reports the reload',
+  );
+  ends(t, outcome, 190, 'config-invalid');
+  t.match(outcome.reason, include, outcome.reason);
+  t.notMatch(await agents.node.readFile(`${sharedDirectory}/.xcatha/luggage/accepted-dhcpd.json`), include);
+  await shell(agents, `sed -i /own.json/d ${main}; rm ${include}; systemctl reload kea-dhcp4-server`);
+  succeeds(t, await agents.monitor(agent, few, 10));
+  await shell(agents, 'chtab -d key=dhcpbackend site');
 }
 
 async function deniedRoot(t: Test, agents: AgentNode): Promise<void> {
