@@ -56,15 +56,7 @@ export function generatedFiles({ bindConfig }: Pick<SiteTable, 'bindConfig'> = {
   return [...written.flatMap((path) => [path, `${path}.xcatbak`]), '/etc/hosts.xcatbak'];
 }
 
-/** The units that must not run while a service does: they would hold its ports, or xCAT would refuse to configure it. */
-export function conflictingUnits({
-  name,
-  units,
-}: {
-  readonly name: ServiceName;
-  readonly units: readonly string[];
-}): string[] {
-  if (name === 'dhcpd') return unitsOf('dhcpd').filter((unit) => !units.includes(unit));
-  if (name === 'conserver') return unitsOf('goconserver');
-  return name === 'goconserver' ? unitsOf('conserver') : [];
+/** The units that must not run while a service does. */
+export function conflictingUnits(service: { readonly name: ServiceName; readonly units: readonly string[] }): string[] {
+  return catalogue[service.name].rivals?.().filter((unit) => !service.units.includes(unit)) ?? [];
 }

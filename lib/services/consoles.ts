@@ -35,7 +35,12 @@ export const conserver: Service = {
   // Without a console it exits with 0, as it does on SIGTERM, and would be restarted for ever.
   hooks: () => ['Restart=on-abort'],
   data: { directories: [], files: [conserverFile], accounts: [] },
-  generator: { writes: [conserverFile], before: [['makeconservercf']] },
+  generator: {
+    writes: [conserverFile],
+    mainFiles: () => [{ server: 'conserver', path: conserverFile }],
+    before: [['makeconservercf']],
+  },
+  rivals: () => goconserver.units(),
   // conserver exits at once if its configuration defines no console. An included file may define them.
   idleReason: () =>
     /^\s*(console|#include)\s/im.test(readLocalFile(conserverFile) ?? '') ? undefined : 'no node has a console',
@@ -77,7 +82,13 @@ export const goconserver: Service = {
   // Its exit code on SIGTERM. The journal would report every stop as a failure.
   hooks: () => ['SuccessExitStatus=1'],
   data: { directories: ['/etc/goconserver', '/var/lib/goconserver'], files: [rotationFile], accounts: [] },
-  generator: { writes: [goconserverFile], before: [['makegocons']], idleMessage: /not get any console request entry/ },
+  rivals: conserver.units,
+  generator: {
+    writes: [goconserverFile],
+    otherFiles: () => [goconserverFile],
+    before: [['makegocons']],
+    idleMessage: /not get any console request entry/,
+  },
   // With the configuration that its package ships, any local user could run commands as root.
   idleReason: () => (isGeneratedByXcat(readLocalFile(goconserverFile)) ? undefined : 'no node has a console'),
 };

@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import type { ListeningPorts } from '../host/network/ports';
 import { isInstalled } from '../host/programs/run';
 import { selfCommand } from '../host/programs/self';
 import type { UnitDefinition } from '../host/programs/unit-definition';
@@ -6,6 +8,7 @@ import type { Deadline } from '../ocf/deadline';
 import type { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { type Distribution, type UnitNames, unitNames } from '../xcat/distribution';
+import type { ServerFile } from './data/checkers';
 import { programOf } from './packages';
 
 /**
@@ -65,6 +68,12 @@ export interface Service {
   readonly companionUnits?: () => string[];
   /** Runs after its unit has started. */
   readonly afterStart?: (deadline: Deadline, site: SiteTable) => Promise<void>;
+  /** Returns the units that must not run beside it: they would hold its ports, or xCAT would refuse to configure it. */
+  readonly rivals?: () => string[];
+  /** Replaces the usual check of its units' processes and ports. `tftp` is as in Running. */
+  readonly processProblem?: (site: SiteTable, tftp: boolean, listening: ListeningPorts) => Failure | undefined;
+  /** Whether a start that systemd does not know of is under way, or was at this time, in seconds after boot. */
+  readonly isStarting?: (at: number) => boolean;
   /** An additional health check that reads only local files. */
   readonly problem?: () => Failure | undefined;
   /** Sends a request to a service whose processes and ports look healthy, waiting up to `limitMs`. Returns the problem, if any. */
@@ -98,6 +107,10 @@ export interface ServiceData {
 export interface ConfigGenerator {
   /** The files that they write, wherever a distribution has them (docs/xcat.md, section 5). */
   readonly writes: readonly string[];
+  /** Returns the main file of each daemon of these units that has a checker. Its includes are followed. */
+  readonly mainFiles?: (units: readonly string[], site: SiteTable) => ServerFile[];
+  /** Returns the other files that configure these units. */
+  readonly otherFiles?: (units: readonly string[]) => readonly string[];
   /** The commands that write the configuration before the unit runs. They start or restart the unit themselves. */
   readonly before: readonly (readonly string[])[];
   /** The commands that need the running unit. */
@@ -132,6 +145,11 @@ export function hookCommand(...args: readonly string[]): string {
   const words = selfCommand(args).map((word) => JSON.stringify(word).replace(/[%$]/g, '$&$&'));
   // Through env: under SELinux, systemd may not execute a file in a library directory.
   return `+/usr/bin/env ${words.join(' ')}`;
+}
+
+/** For `mainFiles`: a server that reads the first of `paths` that exists. */
+export function mainFileAmong(server: ServerFile['server'], paths: readonly string[]): ServerFile[] {
+  return [{ server, path: paths.find((path) => existsSync(path)) ?? paths[0] ?? '' }];
 }
 
 /** Whether xCAT generated a configuration, judging by its first line. */

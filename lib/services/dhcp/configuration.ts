@@ -15,8 +15,8 @@ import { virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
 import { rejectionOfRewrite } from '../data/checkers';
 import { replaceHosts } from '../data/settings';
-import { dhcpUnits } from './dhcpd';
-import { iscConfigurations, iscIdentifiers, iscSettings } from './isc-conf';
+import { dhcpUnits, iscConfigurations } from './dhcpd';
+import { iscIdentifiers, iscSettings } from './isc-conf';
 import { keaIdentifiers, keaSettings } from './kea-conf';
 import type { Identify } from './options';
 

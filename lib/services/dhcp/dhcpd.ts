@@ -11,7 +11,7 @@ import {
   unitNames,
 } from '../../xcat/distribution';
 import { installedVersion } from '../../xcat/layout';
-import { hookCommand, installedUnits, type Service } from '../service';
+import { hookCommand, installedUnits, mainFileAmong, type Service } from '../service';
 import { kea } from './kea';
 
 const iscUnit: UnitNames = {
@@ -21,13 +21,9 @@ const iscUnit: UnitNames = {
   unknown: ['dhcp3-server', 'dhcpd', 'isc-dhcp-server'],
 };
 
-const iscFiles = [
-  '/etc/dhcp/dhcpd.conf',
-  '/etc/dhcp/dhcpd6.conf',
-  '/etc/dhcpd.conf',
-  '/etc/sysconfig/dhcpd',
-  '/etc/default/isc-dhcp-server',
-];
+export const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
+/** ISC dhcpd's files outside its directory. The last two list its interfaces. */
+const singleFiles = ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'];
 
 /** ISC dhcpd or Kea. Which one xCAT uses is known only once the site table can be read. */
 export const dhcpd: Service = {
@@ -44,18 +40,21 @@ export const dhcpd: Service = {
     // ISC dhcpd flushes its leases itself.
     unflushed: kea.directories,
     stateDirectories: kea.stateDirectories,
-    files: ['/etc/dhcpd.conf', '/etc/default/isc-dhcp-server', '/etc/sysconfig/dhcpd'],
-    namesNode: ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf', ...kea.namesNode],
+    files: singleFiles,
+    namesNode: [...iscConfigurations, ...kea.namesNode],
     discovery: ['xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.cfg/p', 'etc'].map((path) => `/tftpboot/${path}`),
     accounts: ['dhcpd', ...kea.accounts],
   },
   generator: {
-    writes: [...iscFiles, ...kea.files],
+    writes: ['/etc/dhcp/dhcpd.conf', '/etc/dhcp/dhcpd6.conf', ...singleFiles, ...kea.files],
+    mainFiles: (units) => (isIsc(units) ? mainFileAmong('dhcpd', iscConfigurations) : kea.mainFiles(units)),
+    otherFiles: (units) => (isIsc(units) ? singleFiles : []),
     before: [['makedhcp', '-n']],
     after: [['makedhcp', '-a']],
     runsOnOldConfig: true,
   },
   externalReason: ({ externalDhcp }) => (externalDhcp ? 'site.externaldhcpservers is set' : undefined),
+  rivals: () => dhcpd.units(),
   companionUnits: kea.companionUnits,
   ask: hangProblem,
 };
@@ -89,6 +88,10 @@ function serverHooks({ name: unit }: UnitDefinition): string[] {
   // With the `-` prefix, the server reloads even if the correction fails.
   const reload = ['', `-${hookCommand('dhcp', 'kea')}`, '/bin/kill -HUP $MAINPID'];
   return [...beforeStart('kea'), ...reload.map((line) => `ExecReload=${line}`)];
+}
+
+export function isIsc([unit = '']: readonly string[]): boolean {
+  return !unit.includes('kea');
 }
 
 /** Returns the installed units of a DHCP server, the IPv4 server first. Empty if that one is not installed. */

@@ -26,8 +26,6 @@ import {
 
 // The configuration and the leases of ISC dhcpd.
 
-export const iscConfigurations = ['/etc/dhcp/dhcpd.conf', '/etc/dhcpd.conf'];
-
 /** The keywords that set an option. In the leases, a parameter is written as `supersede server.NAME`. */
 const optionKeywords = ['option', 'supersede', 'default', 'send', 'prepend', 'append'];
 const serverParameters = [

@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
+import { basename } from 'node:path';
 import { tokensIn } from '../../host/files/config-tokens';
 import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { probeSocket } from '../../host/network/service-requests';
 import { installedUnit } from '../../host/programs/unit-files';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
+import type { ServerFile } from '../data/checkers';
 
 /** Kea's daemons, each with its unit and configuration file. The IPv4 server comes first. */
 const parts = [
@@ -43,6 +45,14 @@ export const kea = {
     const isConfigured = (text = '') => typeof jsonValue(text) === 'object' || hasData.test(compact(text));
     const configured = parts.slice(1).filter(({ file }) => isConfigured(readLocalFile(file)));
     return configured.flatMap(({ unit }) => installedUnit(unitNames(unit)) ?? []);
+  },
+
+  /** Returns the files of the IPv4 server and of the other daemons that are configured. */
+  mainFiles(units: readonly string[]): ServerFile[] {
+    const inUse = [...units.slice(0, 1), ...kea.companionUnits()];
+    return parts
+      .map(({ file }) => ({ server: basename(file, '.conf') as ServerFile['server'], path: file }))
+      .filter(({ server }) => inUse.some((unit) => unit.includes(server)));
   },
 
   /** Sends a command to the IPv4 server. Returns undefined if it has no control socket. */

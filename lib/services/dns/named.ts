@@ -5,7 +5,7 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { currentAttachments } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
-import { hookCommand, runBy, type Service } from '../service';
+import { hookCommand, mainFileAmong, runBy, type Service } from '../service';
 import { namedConfigurations } from './main-files';
 import type { ZoneAnswer } from './own-zone';
 
@@ -43,6 +43,7 @@ export const named: Service = {
   }),
   generator: {
     writes: configurations,
+    mainFiles: (_units, site) => mainFileAmong('named', namedConfigurations(site)),
     before: [['makedns', '-n']],
     impossibleReason: ({ domain }) =>
       domain === undefined ? 'site.domain is not set, so makedns has nothing to generate' : undefined,

@@ -16,11 +16,7 @@ import { attempt, type Problem } from '../../ocf/failure';
 import { attachedSet, currentAttachments } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
-import { conserverFile } from '../consoles';
-import { checkConfiguration, configurationFiles, type Server, type ServerFile } from '../data/checkers';
-import { iscConfigurations } from '../dhcp/isc-conf';
-import { kea } from '../dhcp/kea';
-import { namedConfigurations } from '../dns/main-files';
+import { checkConfiguration, configurationFiles, type ServerFile } from '../data/checkers';
 import { readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
 import { running } from '../running';
 import type { ServiceInstance } from '../selection';
@@ -91,19 +87,19 @@ function isDetached({ files, mainFiles }: Configuration, directory: string): boo
 /** The main function of that child. Throws system errors. */
 export function serveConfiguration(request: string): string {
   const [service, site] = JSON.parse(request) as [ServiceInstance, SiteTable];
-  const mainFiles = mainFilesOf(service, site);
-  const others = otherFilesOf(service);
+  const { data, dataAt, generator } = catalogue[service.name];
+  const mainFiles = generator?.mainFiles?.(service.units, site) ?? [];
+  const others = generator?.otherFiles?.(service.units) ?? [];
   const texts = new Map<string, string | undefined>([
     ...mainFiles.flatMap((main) => [...configurationFiles(main)]),
     ...others.map((path) => [path, readLocalFile(path, 'latin1')] as const),
   ]);
-  const { data, dataAt } = catalogue[service.name];
   const { directories = [], files: single = [] } = { ...data, ...dataAt?.(site) };
   const following = [...directories, ...single, ...currentAttachments().flatMap(({ path, source }) => [path, source])];
   const files: Record<string, string> = {};
   for (const [path, text] of texts)
     if (text !== undefined && isBelow(path, following)) files[path] = decodeLossless(Buffer.from(text, 'latin1'));
-  const zones = service.name === 'named' ? (attempt(() => zoneFiles(site)) ?? []) : [];
+  const zones = mainFiles[0]?.server === 'named' ? (attempt(() => zoneFiles(site)) ?? []) : [];
   const sharedZones = zones.filter((path) => isBelow(path, following));
   const mainText = texts.get(mainFiles[0]?.path ?? others[0] ?? '');
   return JSON.stringify({
@@ -117,29 +113,6 @@ export function serveConfiguration(request: string): string {
     lacksOwnZone: lacksOwnZone(sharedZones, site, mainText),
     following,
   } satisfies Configuration);
-}
-
-function mainFilesOf(service: ServiceInstance, site: SiteTable): ServerFile[] {
-  const firstOf = (paths: readonly string[]) => paths.find((path) => existsSync(path)) ?? paths[0] ?? '';
-  if (service.name === 'named') return [{ server: 'named', path: firstOf(namedConfigurations(site)) }];
-  if (isIscDhcpd(service)) return [{ server: 'dhcpd', path: firstOf(iscConfigurations) }];
-  if (service.name === 'conserver') return [{ server: 'conserver', path: conserverFile }];
-  if (service.name !== 'dhcpd') return [];
-  const inUse = [...service.units.slice(0, 1), ...kea.companionUnits()];
-  return kea.files
-    .map((path) => ({ server: basename(path, '.conf') as Server, path }))
-    .filter(({ server }) => inUse.some((unit) => unit.includes(server)));
-}
-
-/** ISC dhcpd's list of interfaces, and the files of the console servers. */
-function otherFilesOf(service: ServiceInstance): readonly string[] {
-  const { family, data, generator } = catalogue[service.name];
-  if (isIscDhcpd(service)) return data?.files ?? [];
-  return family === 'consoles' ? (generator?.writes ?? []) : [];
-}
-
-export function isIscDhcpd({ name, units: [unit = ''] }: ServiceInstance): boolean {
-  return name === 'dhcpd' && !unit.includes('kea');
 }
 
 function zoneFiles(site: SiteTable): string[] {

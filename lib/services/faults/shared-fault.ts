@@ -11,6 +11,7 @@ import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { nodeRecordFile } from '../../xcat/records/node-record';
 import { checkRewrite } from '../data/checkers';
+import { isIsc } from '../dhcp/dhcpd';
 import { interfacesHere } from '../dhcp/interface-names';
 import { unusableInterfaces } from '../dhcp/unusable-interfaces';
 import type { ServiceInstance } from '../selection';
@@ -21,7 +22,6 @@ import {
   type Configuration,
   checkFiles,
   type Files,
-  isIscDhcpd,
   readConfiguration,
   zoneError,
 } from './configuration';
@@ -130,10 +130,11 @@ function wrongInterfaces(
   former: Files,
   { message }: Problem,
 ): string | undefined {
-  const sign = isIscDhcpd(service)
-    ? !unusableInterfaces(former, interfacesHere()) && unusableInterfaces(files, interfacesHere())
-    : listenSettings(former) !== listenSettings(files) &&
-      /(no process listens|does not listen) on .*/.exec(message)?.[0];
+  const sign =
+    service.name === 'dhcpd' && isIsc(service.units)
+      ? !unusableInterfaces(former, interfacesHere()) && unusableInterfaces(files, interfacesHere())
+      : listenSettings(former) !== listenSettings(files) &&
+        /(no process listens|does not listen) on .*/.exec(message)?.[0];
   const advice = service.name === 'dhcpd' ? 'site.dhcpinterfaces' : 'its configuration';
   return sign && Object.keys(former).length > 0 ? `${sign}; check ${advice}` : undefined;
 }

@@ -8,7 +8,7 @@ import { isConsoleServer } from '../consoles';
 import type { Review } from '../faults/configuration';
 import { isStarting, latestSite, type Running } from '../running';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
-import { holderText, xcatdIsUp, xcatdProblem } from '../xcatd/service';
+import { holderText, xcatdIsUp } from '../xcatd/service';
 import { decide, type ServiceFacts } from './verdict';
 
 // What a monitor expects, and what /proc shows of it.
@@ -88,15 +88,16 @@ export function serviceProblem(
   { site, tftp }: Pick<Running, 'site' | 'tftp'>,
   listening: ListeningPorts,
 ): Failure | undefined {
-  if (name === 'xcatd') return xcatdProblem(site, tftp, listening);
+  const { processProblem, inKernel, problem } = catalogue[name];
+  if (processProblem) return processProblem(site, tftp, listening);
   const processes = units.map(unitProcesses);
-  const idle = units.find((_unit, at) => processes[at]?.length === 0 && !(at === 0 && catalogue[name].inKernel));
+  const idle = units.find((_unit, at) => processes[at]?.length === 0 && !(at === 0 && inKernel));
   if (idle) return new Failure('service-down', `${name}: unit ${idle} has no process`);
   const stopped = processes.flatMap((pids) => pids.slice(0, 1)).find(isSuspended);
   if (stopped !== undefined) {
     return new Failure('service-hung', `${name} hangs: its process ${stopped} is stopped (SIGSTOP)`);
   }
-  return portProblem({ name, units }, site, listening, processes.flat()) ?? catalogue[name].problem?.();
+  return portProblem({ name, units }, site, listening, processes.flat()) ?? problem?.();
 }
 
 /** Returns a failure if a service does not hold one of its ports. */

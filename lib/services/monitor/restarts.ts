@@ -2,11 +2,10 @@ import { uptimeSeconds } from '../../host/clock';
 import { unitActivity } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Problem } from '../../ocf/failure';
-import type { ServiceName } from '../catalogue';
+import { catalogue, type ServiceName } from '../catalogue';
 import { isBeingConfigured } from '../faults/configuration';
 import { note, notesOf } from '../faults/notes';
 import type { ServiceInstance } from '../selection';
-import { xcatdIsStarting } from '../xcatd/service';
 
 // Administrators, packages and xCAT's commands restart services. A monitor that meets a restart must not count it as a failure.
 
@@ -34,7 +33,7 @@ export async function awaitRestart(
     const after = hasWaited || patience.passed() ? Number.POSITIVE_INFINITY : since;
     const { isChanging, isStopped, hasCrashed, restarts } = await unitActivity(units, after, deadline);
     // makedns -n keeps named stopped while it writes the zones.
-    const isUnderWay = isChanging || (name === 'xcatd' ? xcatdIsStarting(after) : isStopped && isBeingConfigured(name));
+    const isUnderWay = isChanging || catalogue[name].isStarting?.(after) || (isStopped && isBeingConfigured(name));
     if (!isUnderWay) return { restart: hasWaited ? 'over' : 'none' };
     const isRetried = isChanging && hasCrashed;
     if (isRetried && isCrashLoop(instance, name, restarts)) return { restart: 'looping' };

@@ -24,6 +24,8 @@ export const xcatd: Service = {
   supervisor: 'cluster',
   critical: true,
   politeMs: xcatdStopTimeoutMs,
+  processProblem: xcatdProblem,
+  isStarting: xcatdIsStarting,
 };
 
 /** The processes of a healthy xcatd, by the titles they give themselves (docs/xcat.md, section 1): the main one first. */
