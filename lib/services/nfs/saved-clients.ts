@@ -40,7 +40,7 @@ export async function saveClients(roleState: RoleState): Promise<void> {
   await roleState.write(recordName, { v4, v3 } satisfies NfsClients);
 }
 
-/** Keeps the stop and xcatha-clients.service from saving at the same time. */
+/** Keeps the agent and the helper units from saving or changing the exports at the same time. */
 export function withNfsSaveLock<T>(deadline: Deadline, save: () => Promise<T>): Promise<T> {
   return withLockOrTimeout('/run/xcatha-nfs.lock', deadline.within(5000), save);
 }

@@ -7,7 +7,7 @@ import { type Running, running, servesNfs, updateState } from '../running';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
 import { holdNfsClients, isHeld, releaseNfsClients, virtualIps } from './block-clients';
 import { installExports, restoreOwnExports } from './exports';
-import { noClients, readSavedClients } from './saved-clients';
+import { noClients, readSavedClients, withNfsSaveLock } from './saved-clients';
 import { announceRestart, expectClients, presentClients, stopServer } from './server';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './service';
 
@@ -27,7 +27,7 @@ export async function prepareNfs(
   except: readonly string[],
   known: Running | undefined,
   roleState: RoleState | undefined,
-  { instance, log }: ActionContext,
+  { instance, deadline, log }: ActionContext,
 ): Promise<Pick<Running, 'nfs' | 'restoreWarnings'>> {
   if (!asked.names.includes('nfs')) {
     const isElsewhere = except.includes('network') || running.all(instance).some((other) => other.nfs);
@@ -37,7 +37,7 @@ export async function prepareNfs(
   if (!roleState) await restoreOwnExports();
   if (!roleState || nfs.units().length === 0) return { nfs: 'unmanaged' };
   const install = async () => {
-    for (const line of await installExports(roleState))
+    for (const line of await withNfsSaveLock(deadline, () => installExports(roleState)))
       log.warning(`nfs: the exports of the previous active node replace this node's line: ${line}`);
   };
   const restoreWarnings: string[] = [];

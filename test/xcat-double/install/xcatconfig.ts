@@ -5,6 +5,7 @@ import { Output, printAnswer } from '../protocol/output';
 import { systemctl } from '../services/service';
 import { unitOf } from '../services/unit-names';
 import { domainName, localAddresses, resolve, shortHostname } from '../system/addresses';
+import { run } from '../system/run';
 import { makeCredentials } from './credentials';
 import { fillFirstTables, type InstallationFacts } from './first-tables';
 import { makeHostKeys, makeRootKey } from './ssh-keys';
@@ -52,13 +53,18 @@ configuration file, and restart the selected DHCP service.`);
 /** Starts xcatd even if it was stopped, and does not change whether it starts at boot. */
 async function update(): Promise<number> {
   await makeCredentials(false);
+  // The lab empties the file on nodes that cannot run an NFS server.
+  if (readExports() !== '' && addExports()) {
+    for (const verb of ['restart', 'enable']) await systemctl(verb, unitOf('nfs'));
+    await run('exportfs', ['-a']);
+  }
   await systemctl('restart', 'xcatd');
   return 0;
 }
 
 /**
  * `upgrade-xcat-double`: what happens on a node when the packages of xCAT are upgraded, or installed once more in the same
- * version. xcatd and the web server run afterwards, on a standby too; what starts at boot stays as it was. Returns the exit code.
+ * version. xcatd and the web server run afterwards, on a standby too. Returns the exit code.
  */
 export async function upgradePackages(): Promise<number> {
   await update();
@@ -88,12 +94,21 @@ async function makeFiles(): Promise<void> {
   if (existsSync(APACHE_CONFIGURATION)) writeFileSync(`${APACHE_CONFIGURATION}/xcat.conf`, servedDirectories());
   await makeHostKeys();
   await makeRootKey();
-  const exported = existsSync('/etc/exports') ? readFileSync('/etc/exports', 'utf8') : '';
-  for (const directory of ['/tftpboot', '/install']) {
-    if (new RegExp(`^${directory} `, 'm').test(exported)) continue;
+  addExports();
+}
+
+function readExports(): string {
+  return existsSync('/etc/exports') ? readFileSync('/etc/exports', 'utf8') : '';
+}
+
+/** A line that is commented out does not count. Returns whether any was added. */
+function addExports(): boolean {
+  const missing = ['/tftpboot', '/install'].filter((path) => !new RegExp(`^${path} `, 'm').test(readExports()));
+  for (const directory of missing) {
     appendFileSync('/etc/exports', `${directory} *(rw,no_root_squash,sync,no_subtree_check,insecure)\n`);
     console.log(`Added ${directory} to the /etc/exports file.`);
   }
+  return missing.length > 0;
 }
 
 function servedDirectories(): string {
