@@ -28,6 +28,7 @@ export const otherDistributions: readonly string[] = [
   'cluster/xcat-double/rhel9',
   'cluster/quick-start-el9',
   'cluster/quick-start-ubuntu24',
+  'cluster/ubuntu-isc',
 ];
 
 /** The files that only `make test-all` runs. */
@@ -69,13 +70,14 @@ export const extended: readonly string[] = [
   // The lab and the stand-in for xCAT themselves, except for the comparison with recordings of the real xCAT.
   'lab/lab',
   ...['daemon', 'faults', 'move', 'kea', 'mariadb', 'postgresql'].map((name) => `cluster/xcat-double/${name}`),
-  // Upgrades other than that from the last release, and the installation with npm.
+  // Upgrades other than that from the last release, and the installation with npm and Ansible.
   'cluster/upgrade/from-3e3a6b7',
   'cluster/upgrade/from-4ca9e03',
   'cluster/upgrade/from-e528c78',
   'cluster/upgrade/from-9aee62a7',
   'cluster/upgrade/between-hosts',
   'cluster/npm',
+  'cluster/ansible',
 ];
 
 /** These start first, after the unit tests, so that no long file runs alone at the end. */
