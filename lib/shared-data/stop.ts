@@ -2,6 +2,7 @@ import { pauseLoggers, resumeLoggers } from '../host/programs/loggers';
 import { detach } from '../host/storage/attaching';
 import { type Attachment, attachmentState } from '../host/storage/attachment';
 import { adoptReplacement } from '../host/storage/copy-in';
+import { mountOf, readMounts } from '../host/storage/mounts';
 import { replacementAt } from '../host/storage/replacement';
 import { freeDisk } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
@@ -86,7 +87,7 @@ export async function release(
   known: AttachedSet | undefined,
   { node, deadline, log }: ActionContext,
 ): Promise<void> {
-  await freeDisk(directory, deadline.reserving(4000), log.warning);
+  if (known && isOnSameDisk(known)) await freeDisk(directory, deadline.reserving(4000), log.warning);
   // Outside of a cluster nobody waits for a report.
   const isInCluster = () => node !== undefined && pacemakerRuns();
   let hangs = false;
@@ -104,4 +105,10 @@ export async function release(
   }
   if (node === undefined || !isInCluster()) return;
   await notePendingWrites(directory, node, { device: known?.attachments[0]?.device, hangs }, log);
+}
+
+/** False once the storage is unmounted: the directory then lies on a local file system, which may be a partition such as /var. */
+function isOnSameDisk({ directory, attachments }: AttachedSet): boolean {
+  const now = mountOf(readMounts(), directory)?.device;
+  return attachments.some(({ device }) => device === now);
 }

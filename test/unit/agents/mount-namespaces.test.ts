@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
+import { rememberAttached } from '../../../lib/xcat/attached';
 import { machine, type Program } from './machine';
 
 // The stop of xcat-shareddata, while process 700 has a mount namespace of its own.
@@ -14,13 +15,25 @@ const success = { code: 0, reason: '' };
 interface Scene {
   readonly theirs: readonly string[];
   readonly on?: string;
+  readonly directory?: string;
+  /** The device that the start has recorded; false if nothing was attached. */
+  readonly startedOn?: string | false;
   readonly theirRoot?: string;
   readonly users?: string;
   /** Called instead of an unmount, which then fails. */
   readonly instead?: () => void;
 }
 
-function nodeWith(t: Test, { theirs, on = disk, theirRoot = root, users = 'user:[1]', instead }: Scene) {
+function nodeWith(t: Test, scene: Scene) {
+  const {
+    theirs,
+    on = disk,
+    directory = '/shared',
+    startedOn = '8:16',
+    theirRoot = root,
+    users = 'user:[1]',
+    instead,
+  } = scene;
   const table = '/proc/700/mountinfo';
   const nsenter: Program = ([, , program, ...args]) => {
     if (program !== 'umount') return undefined;
@@ -47,8 +60,10 @@ function nodeWith(t: Test, { theirs, on = disk, theirRoot = root, users = 'user:
     fs.symlinkSync(user, `/proc/${pid}/ns/user`);
   }
   fs.symlinkSync('/', '/proc/700/root');
+  const attachments = [{ path: '/install', source: `${directory}/install`, device: startedOn }];
+  if (startedOn) rememberAttached('data', { directory, attachments });
   return {
-    stop: (directory = '/shared') => node.run(agent, 'stop', { directory }),
+    stop: () => node.run(agent, 'stop', { directory }, 0, 'data'),
     commands: () => node.changes().filter((change) => change.startsWith('nsenter')),
   };
 }
@@ -83,8 +98,8 @@ for (const [what, theirs, how, path] of [
 
 test('stop also unmounts a private copy of the disk if the shared directory is only a part of it', async (t) => {
   const others = `13 11 8:16 /other /srv rw - ${disk}`;
-  const node = nodeWith(t, { theirs: [`12 11 8:16 / /shared rw - ${disk}`, others] });
-  t.strictSame(await node.stop('/shared/xcat'), success);
+  const node = nodeWith(t, { theirs: [`12 11 8:16 / /shared rw - ${disk}`, others], directory: '/shared/xcat' });
+  t.strictSame(await node.stop(), success);
   t.strictSame(node.commands().slice(1), [`nsenter --mount --target=700 umount ${plainly} --recursive /shared`]);
 });
 
@@ -120,6 +135,8 @@ for (const [what, scene] of [
   ['a copy that follows the host', { theirs: [slave()] }],
   ['such a copy at another path', { theirs: [slave('/host/shared')], users: 'user:[2]' }],
   ['a local disk at an attached path', { theirs: [slave(), '13 11 8:32 / /install rw - xfs /dev/sdc rw'] }],
+  ['every copy if nothing was attached', { theirs: [install()], startedOn: false }],
+  ['a local partition that the unmounted storage has uncovered', { theirs: [install()], startedOn: '147:0' }],
   ['a copy of a cluster file system', { on: gfs2, theirs: [slave('/shared', gfs2), install(gfs2)] }],
   ['a copy of an NFS mount', { on: nfs, theirs: [slave('/shared', nfs), install(nfs)] }],
 ] as const) {
