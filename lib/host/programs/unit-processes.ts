@@ -39,7 +39,10 @@ function groupProcesses(directory: string): number[] | undefined {
   const own = attempt(() => readFileSync(join(directory, 'cgroup.procs'), 'utf8'));
   if (own === undefined) return undefined;
   const pids = own.split('\n').filter(Boolean).map(Number);
-  const below = readdirSync(directory, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  // systemd removes the group as soon as its last process has ended.
+  const entries = attempt(() => readdirSync(directory, { withFileTypes: true }), 'ENOENT', 'ENODEV');
+  if (!entries) return undefined;
+  const below = entries.filter((entry) => entry.isDirectory());
   return [...pids, ...below.flatMap((entry) => groupProcesses(join(directory, entry.name)) ?? [])];
 }
 
