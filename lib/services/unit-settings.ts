@@ -1,7 +1,7 @@
 import type { OwnedUnit } from '../host/programs/owned-units';
-import { unitDefinition } from '../host/programs/unit-definition';
+import { type UnitDefinition, unitDefinition } from '../host/programs/unit-definition';
 import { catalogue, serviceNames, unitsOf } from './catalogue';
-import { initScriptSettings } from './dhcp/dhcpd';
+import { initScriptSettings, wrapsInitScript } from './dhcp/dhcpd';
 import { controlledUnits, type ServiceInstance } from './selection';
 import { hookCommand, type Service } from './service';
 
@@ -16,10 +16,10 @@ export function roleOwnedUnits(): OwnedUnit[] {
 /** The units that the cluster controls for these services, with their settings. Throws system errors. */
 export function ownedUnits(services: readonly ServiceInstance[]): OwnedUnit[] {
   return controlledUnits(services).map((unit) => {
-    const settings = settingsFor(unit);
+    const definition = unitDefinition(unit);
     // Up to 0.4.0 a removal made these permanent for Ubuntu's unit too, whose start would now wait for ever for the PID file.
-    const fit = initScriptSettings.every((line) => settings.includes(line));
-    return { unit, settings, ...(!fit && { obsolete: initScriptSettings }) };
+    const unfit = !wrapsInitScript(definition) && { obsolete: initScriptSettings };
+    return { unit, settings: settingsFor(definition), ...unfit };
   });
 }
 
@@ -28,10 +28,10 @@ export function ownedUnits(services: readonly ServiceInstance[]): OwnedUnit[] {
  * Services with data on the shared directory are stopped by signal only: a stop command would read their configuration from storage that
  * may be dead.
  */
-function settingsFor(unit: string): string[] {
+function settingsFor(definition: UnitDefinition): string[] {
+  const unit = definition.name;
   const name = serviceNames.find((each) => unitsOf(each).includes(unit));
   const { supervisor, settings, hooks, data, generator, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
-  const definition = unitDefinition(unit);
   const lines = [
     // `always` also covers SIGTERM, which systemd does not count as a failure. The retries would use up the start limit, which
     // also refuses an administrator's start, so the monitor ends a crash loop instead. [Service] takes only this older name of the limit.

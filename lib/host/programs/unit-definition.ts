@@ -25,22 +25,30 @@ export interface UnitDefinition {
  */
 export function unitDefinition(name: string): UnitDefinition {
   const paths = unitDirectories.map((directory) => join(directory, `${name}.service`));
-  const main = paths.filter((path) => existsSync(path)).slice(0, 1);
+  const main = paths.map(readTextFile).find((text) => text !== undefined) ?? generatedUnit(name);
   const isOwn = (file: string) => Object.values<string>(ownDropIns).includes(basename(file));
   const dropIns = dropInFiles(paths.map((path) => `${path}.d`)).filter((file) => !isOwn(file));
   const earlier = dropIns.filter((file) => basename(file) < ownDropIns.runtime);
+  const values = (files: readonly string[], key: string) =>
+    serviceValues([main, ...files.map((file) => readTextFile(file) ?? '')], key);
   return {
     name,
-    type: serviceValues([...main, ...dropIns], 'Type').at(-1) ?? 'simple',
-    startCommands: serviceValues([...main, ...dropIns], 'ExecStart'),
-    replaceableCommands: serviceValues([...main, ...earlier], 'ExecStart'),
+    type: values(dropIns, 'Type').at(-1) ?? 'simple',
+    startCommands: values(dropIns, 'ExecStart'),
+    replaceableCommands: values(earlier, 'ExecStart'),
   };
 }
 
+/** What systemd makes of an init script. Its own file for that is missing for a moment during each daemon-reload. */
+function generatedUnit(name: string): string {
+  const script = `/etc/init.d/${name}`;
+  return existsSync(script) ? `[Service]\nType=forking\nExecStart=${script} start\n` : '';
+}
+
 /** The values of a key in [Service] since its last empty assignment, which resets it. */
-function serviceValues(files: readonly string[], key: string): string[] {
-  const values = files.flatMap((file) => {
-    const lines = textLines(readTextFile(file) ?? '').filter((line) => !/^\s*[#;]/.test(line));
+function serviceValues(texts: readonly string[], key: string): string[] {
+  const values = texts.flatMap((text) => {
+    const lines = textLines(text).filter((line) => !/^\s*[#;]/.test(line));
     return iniValues(lines.join('\n').replaceAll('\\\n', ' '), 'Service', key);
   });
   return values.slice(values.lastIndexOf('') + 1);

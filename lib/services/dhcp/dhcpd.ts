@@ -66,7 +66,7 @@ export const dhcpd: Service = {
 export const initScriptSettings = ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'];
 
 /** Ubuntu's unit has the same name, but runs the daemon itself, with another PID file. */
-function wrapsInitScript({ type, startCommands }: UnitDefinition): boolean {
+export function wrapsInitScript({ type, startCommands }: UnitDefinition): boolean {
   return type === 'forking' && startCommands.some((command) => command.includes('/init.d/isc-dhcp-server '));
 }
 

@@ -1,8 +1,9 @@
-import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { cleanUpAfterCrash } from '../../../lib/daemons/boot-cleanup';
 import { noLog } from '../../../lib/ocf/log';
 import { chooseDhcp } from '../../../lib/services/dhcp/dhcpd';
+import { ownedUnits } from '../../../lib/services/unit-settings';
 import { machine } from './machine';
 
 // The cluster's drop-ins for units that have one name and different forms. A boot writes them all.
@@ -61,6 +62,15 @@ for (const [what, files, text] of [
     t.equal(readFileSync(ofSite(dhcpd, 'xcat.conf'), 'utf8'), text);
   });
 }
+
+test("while a daemon-reload has removed the init script's unit, its permanent drop-in is not obsolete", async (t) => {
+  machine(t, { files: { [`/etc/init.d/${dhcpd}`]: '' } });
+  const obsolete = () => ownedUnits([{ name: 'dhcpd', units: [dhcpd] }])[0].obsolete;
+  t.equal(obsolete(), undefined);
+  mkdirSync('/lib/systemd/system', { recursive: true });
+  writeFileSync(packaged(dhcpd), ubuntu);
+  t.match(obsolete(), ['PIDFile=/run/dhcpd.pid'], 'Ubuntu has the script too, but its unit counts');
+});
 
 const conserver = 'conserver-server';
 const forking = { [packaged(conserver)]: service('Type=forking', 'ExecStart=/usr/sbin/conserver -d $OPTS') };
