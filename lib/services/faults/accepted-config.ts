@@ -18,8 +18,8 @@ import {
   withRenamedInterfaces,
 } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
-import type { Configuration, Files } from './configuration';
-import type { KeptEdit } from './notes';
+import { type Configuration, type Files, readConfiguration } from './configuration';
+import { type KeptEdit, notesOf } from './notes';
 
 /** The copy, in the role state, of the last configuration that a service has accepted. */
 export interface AcceptedConfig extends ConfiguredInterfaces, Pick<Configuration, 'files' | 'digest'> {
@@ -103,6 +103,18 @@ export function saveKeptEdit(name: ServiceName, edit: KeptEdit, roleState: RoleS
 
 export function forgetKeptEdit(name: ServiceName, roleState: RoleState): Promise<void> {
   return roleState.remove(`kept-${name}`);
+}
+
+/** For a stop: ends the notice if the configuration has been edited again, which no deep monitor may have seen yet. */
+export async function forgetRepairedEdit(
+  service: ServiceInstance,
+  site: SiteTable,
+  roleState: RoleState,
+  resource: string,
+): Promise<void> {
+  const { replaced } = notesOf(resource)[service.name] ?? {};
+  const current = replaced && (await readConfiguration(service, site, roleState.deadline));
+  if (current && !current.isLost && current.digest !== replaced.digest) await forgetKeptEdit(service.name, roleState);
 }
 
 /** Replaces configuration files of a service, each atomically. @throws Failure `storage-*`; system errors. */

@@ -43,15 +43,14 @@ export async function sharedFault(
   roleState: RoleState | undefined,
 ): Promise<Failure | undefined> {
   if (!roleState) return undefined;
-  try {
-    const fault = await (service.name === 'xcatd'
+  const evidence =
+    service.name === 'xcatd'
       ? xcatdFault(problem, site, roleState)
-      : configurationFault(service, problem, site, roleState));
-    return fault ?? (await failureEverywhere(service, problem, roleState));
-  } catch {
-    // Storage or a database that does not answer proves nothing.
-    return undefined;
-  }
+      : configurationFault(service, problem, site, roleState);
+  // What cannot be read proves nothing.
+  return (
+    (await evidence.catch(() => undefined)) ?? failureEverywhere(service, problem, roleState).catch(() => undefined)
+  );
 }
 
 async function configurationFault(

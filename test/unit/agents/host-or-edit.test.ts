@@ -217,7 +217,7 @@ async function withConserver(t: Test, text: string) {
   return started;
 }
 
-test('an edit that a takeover has set aside is reported after later moves, until its copy is deleted', async (t) => {
+test('an edit that a takeover has set aside is reported after later moves, until it is repaired or deleted', async (t) => {
   const { mn1, run } = await withConserver(t, oneConsole);
   const move = async () => {
     const accepted = `${luggage}/accepted-conserver.json`;
@@ -232,6 +232,14 @@ test('an edit that a takeover has set aside is reported after later moves, until
     for (const depth of [0, 10, 0] as const)
       t.match(await run('monitor', depth), { code: 190, reason: /^\[config-replaced\] .* kept in / }, turn);
   }
+  writeFileSync(consoles, `${oneConsole}# corrected\n`);
+  await saveChanges();
+  await move();
+  t.strictSame(await run('monitor'), success, 'a repair just before a move ends the notice');
+  writeFileSync(consoles, `${oneConsole}typo\n`);
+  await saveChanges();
+  await move();
+  t.match(await run('monitor'), { code: 190 });
   rmSync('/shared/.xcatha/kept', { recursive: true });
   t.strictSame(await run('monitor', 10), success);
   await move();
