@@ -6,6 +6,7 @@ import {
   allProcesses,
   findProcesses,
   isRunnable,
+  mappedFiles,
   parentOf,
   programName,
   sleepCount,
@@ -14,7 +15,8 @@ import {
 } from '../host/programs/processes';
 import { forget, recall, remember } from '../host/run-state';
 import { attempt } from '../ocf/failure';
-import { databaseServers } from './database-servers';
+import { engineOf } from './cfgloc';
+import { databaseServers, serverEngines } from './database-servers';
 
 // What xcatd does while a request waits for it, seen without a further request. Every request passes two processes that do one thing at a
 // time: the main one, and "DB Access" (docs/xcat.md, section 1).
@@ -24,7 +26,7 @@ export interface Activity {
   readonly requests: number;
   /** For how many seconds the database process has not responded, also during earlier requests. Undefined if it responds. */
   readonly blockedFor: number | undefined;
-  /** The database process, or a database server, keeps computing, reading or writing. */
+  /** The database process, or its database server, keeps computing, reading or writing. */
   readonly isDatabaseWorking: boolean;
   /** Requests have begun or ended, the main process is waiting for a free slot, or our client is waiting for a processor. */
   readonly isServing: boolean;
@@ -34,8 +36,6 @@ export interface Activity {
 const sustainedSamples = 3;
 /** While all slots are taken, the main process looks for a free one ten times a second. Otherwise it sleeps until a client connects. */
 const pollsPerSample = 5;
-
-const serverPrograms: readonly string[] = Object.values(databaseServers).flatMap(({ programs }) => programs);
 
 /** The main process of each xcatd. Its children have the same title until their handshake is complete. */
 export function mainProcesses(): number[] {
@@ -60,11 +60,10 @@ export class ActivityWatch {
     const isFull = this.#isPolling() && requests.length > 1;
     const clients = findProcesses((words) => words.includes(this.command));
     const isStarved = clients.some((pid) => parentOf(pid) === process.pid && isRunnable(pid));
-    const servers = allProcesses().filter((pid) => serverPrograms.includes(programName(pid)));
     return {
       requests: requests.length,
       blockedFor,
-      isDatabaseWorking: this.#isAnyWorking([...workers, ...servers]),
+      isDatabaseWorking: this.#isAnyWorking([...workers, ...serverProcesses(workers)]),
       isServing: isFull || isStarved || requests.join() !== before.join(),
     };
   }
@@ -101,6 +100,14 @@ export class ActivityWatch {
     this.#work = new Map(work);
     return work.some(([, { samples }]) => samples >= sustainedSamples);
   }
+}
+
+/** The servers for which the database process has loaded a driver, or all if it shows none. Others, such as Slurm's, explain no wait. */
+function serverProcesses(workers: readonly number[]): number[] {
+  const drivers = workers.flatMap(mappedFiles).flatMap((path) => /\/auto\/DBD\/(\w+)\//.exec(path)?.[1] ?? []);
+  const engines = serverEngines.filter((engine) => drivers.length === 0 || drivers.map(engineOf).includes(engine));
+  const programs: readonly string[] = engines.flatMap((engine) => databaseServers[engine].programs);
+  return allProcesses().filter((pid) => programs.includes(programName(pid)));
 }
 
 /** Each request has a process, with this title once it has read the site table. */

@@ -109,6 +109,11 @@ export function openFiles(pid: number): { readonly fd: string; readonly target: 
   return namesIn(`${pid}/fd`).map((fd) => ({ fd, target: openFileTarget(pid, fd) ?? '' }));
 }
 
+/** The paths of the program and the libraries that a process has loaded, and of other files that it has mapped. */
+export function mappedFiles(pid: number): string[] {
+  return [...new Set(textOf(`${pid}/maps`).match(/\/.*/g))];
+}
+
 /** Returns the link target of a file descriptor, or undefined if it is closed. */
 export function openFileTarget(pid: number, fd: string): string | undefined {
   return targetOf(`${pid}/fd/${fd}`);

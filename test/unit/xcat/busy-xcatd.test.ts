@@ -14,6 +14,7 @@ function silentXcatd(t: Test, changes = {}) {
     isBlocked: (_second: number) => false,
     work: (_pid: number, _second: number) => 0,
     runnable: 0,
+    drivers: ['Pg'],
     ...changes,
   };
   const state = new Map();
@@ -55,6 +56,7 @@ function silentXcatd(t: Test, changes = {}) {
       allProcesses: () => [main, worker, server],
       withoutChildren: (pids) => pids,
       programName: (pid) => (pid === server ? 'postgres' : 'perl'),
+      mappedFiles: () => world.drivers.map((name) => `/usr/lib64/perl5/vendor_perl/auto/DBD/${name}/${name}.so`),
       parentOf: (pid) => (pid === client ? process.pid : main),
       isRunnable: (pid) => pid === world.runnable,
       sleepCount: () => (world.isPolling ? 10 * second() : second()),
@@ -74,6 +76,7 @@ function silentXcatd(t: Test, changes = {}) {
 const blocked = { isBlocked: () => true };
 const full = { requests: () => [...Array(65).keys()].map((index) => 100 + index), isPolling: true };
 const working = (who: number) => ({ work: (pid: number, second: number) => (pid === who ? second : 0) });
+const busyServer = { ...blocked, ...working(server) };
 
 for (const [condition, world, id] of [
   ['it has free slots', {}, 'xcatd-hung'],
@@ -86,7 +89,10 @@ for (const [condition, world, id] of [
   ['the client is waiting for a processor', { runnable: client }, 'xcatd-busy'],
   ['its database process is computing', { ...blocked, ...working(worker) }, 'xcatd-busy'],
   ['its database process is waiting for a processor', { ...blocked, runnable: worker }, 'xcatd-busy'],
-  ['its database process waits for a server that is computing', { ...blocked, ...working(server) }, 'xcatd-busy'],
+  ['its database process waits for a server that is computing', busyServer, 'xcatd-busy'],
+  ['it uses SQLite, and some server is computing', { ...busyServer, drivers: ['SQLite'] }, 'xcatd-hung'],
+  ['it uses MariaDB, and PostgreSQL is computing', { ...busyServer, drivers: ['mysql'] }, 'xcatd-hung'],
+  ['its engine is unknown, and some server is computing', { ...busyServer, drivers: [] }, 'xcatd-busy'],
   ['the database server only wakes up now and then', { ...blocked, work: (_pid, now) => now >> 2 }, 'xcatd-hung'],
   ['the database server is computing for somebody else', working(server), 'xcatd-hung'],
 ] as const) {
