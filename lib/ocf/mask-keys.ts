@@ -8,11 +8,16 @@ const readable = [
   /(?<![A-Za-z])(?:(?:(?:uu|ww|fs)?id|(?:UU|WW)?ID|digest|serial|sha256|SHA256)[ :="']+|naa\.|eui\.|wwn-)[\w+/]+/,
   // The WWID of a SCSI disk.
   /\b36[\da-f]{31}\b/,
+  // xCAT's version, and the unit of a container.
+  /\bcommit [\da-f]{40}\b|\b[\da-f]{64}\.scope\b/,
 ];
 
 /** A run of base64 or hexadecimal digits. An equals sign with a value after it is no padding. */
 const candidate = /([A-Za-z\d+/]{4,}(?:={1,2}(?![\w/=]))?)/;
 const scanner = new RegExp([...readable, candidate].map(({ source }) => source).join('|'), 'g');
+
+/** The unused bits before the padding of base64 are zero, which rules out most names in `name=`. */
+const padding = /(?:[AEIMQUYcgkosw048]|=)=$/;
 
 /** BIND quotes only 30 characters of a token. */
 const hexKey = /(?=\d*[a-f])[\da-f]{24}/i;
@@ -28,7 +33,8 @@ export function maskKeys(text: string): string {
   return text.replace(scanner, (match: string, run: string | undefined, at: number) => {
     if (run === undefined) return match;
     const score = randomness(run);
-    const isKey = hexKey.test(run) || encodesPassword(run) || score >= (/[^/]{12}|=$/.test(run) ? 3 : 5);
+    const isKey =
+      hexKey.test(run) || encodesPassword(run) || score >= (/[^/]{12}/.test(run) || padding.test(run) ? 3 : 5);
     // Less evidence is needed for the rest of a key that a stray character has split, and for a rejected token.
     const isSuspect = () =>
       at - keyEnd <= 2 || (run[0] !== '/' && rejectedToken.test(text.slice(Math.max(0, at - lookBehind), at)));
@@ -54,8 +60,8 @@ function randomness(run: string): number {
   let inWords = 0;
   for (const { 0: letters, index } of run.matchAll(/[A-Z]{2,}(?![a-z]{3})|[A-Z]?[a-z]+|[A-Z]/g)) {
     if (letters.length >= 3 && /[aeiouy]/i.test(letters)) inWords += letters.length;
-    else if (index > 0 && run[index - 1] !== '/' && !/^(?:At|By|Id|In|IP|Of|On|To)$/.test(letters)) scraps++;
+    else if (index > 0 && run[index - 1] !== '/' && !/^(?:At|By|Id|In|IP|Of|[Oo]n|To)$/.test(letters)) scraps++;
   }
   if (inWords >= run.length * (/\d\D|\+|==/.test(run) ? 0.85 : 0.6)) return 0;
-  return scraps + (run.endsWith('=') ? 2 : 0) + (/[^/]{16}/.test(run) ? 2 : 0) + (run.includes('+') ? 1 : 0);
+  return scraps + (padding.test(run) ? 2 : 0) + (/[^/]{16}/.test(run) ? 2 : 0) + (run.includes('+') ? 1 : 0);
 }

@@ -61,6 +61,9 @@ test('names, paths, addresses and ids stay readable', async (t) => {
     'no ExecStartPre=, PIDFile= or StartLimitIntervalSec= setting; RequiresMountsFor=/a NTPSynchronized=yes',
     'XCATBYPASS=1 restorexCATdb; MySQL/MariaDB/PostgreSQL; DHCP4_CONFIG_LOAD_FAIL D2TsigKey SSLCertificateKeyFile',
     `/etc/named.conf:4: unknown option 'allowRecursion' near "DhcpDdns", 'HPCmn01' and '/xCATdrbd'`,
+    'useNFSv4onAIX=0 useNFSv4onAIX= useSSHonAIX="" userID= OpenBMC=',
+    'Version 2.19.0 (git commit 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b, built today)',
+    'docker-9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08.scope',
     '123456789012345678901234567890 bytes; internationalization; Donaudampfschifffahrtsgesellschaft',
   ];
   for (const text of texts) t.equal(maskKeys(text), text);
