@@ -34,12 +34,7 @@ export async function certificateFacts(
   const storage = sharedStorage(directory ?? configurationDirectory, deadline);
   const found: { readonly file: string; readonly certificate: X509Certificate }[] = [];
   for (const file of [join(configDirectory, 'cert/server-cert.pem'), ...handshakeFiles(configDirectory).flat()]) {
-    const text = await storage.read(join(directory ?? '/', file));
-    const pems = text?.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
-    const all = pems.map((pem) => new X509Certificate(pem));
-    // A renewed CA certificate may have been appended to the old one.
-    const current = file.endsWith('/ca.pem') ? all.find((one) => isValidAt(periodOf(one), new Date())) : undefined;
-    const certificate = current ?? all[0];
+    const certificate = certificateIn(file, await storage.read(join(directory ?? '/', file)));
     if (certificate) found.push({ file, certificate });
   }
   const signer = found.find(({ file }) => file === join(configDirectory, 'cert/ca.pem'))?.certificate;
@@ -51,13 +46,22 @@ export async function certificateFacts(
   }));
 }
 
-type Period = Pick<CertificateFacts, 'begins' | 'expires'>;
+/** The certificate that counts in the text of a file, if it has any. @throws Error for a malformed one. */
+export function certificateIn(file: string, text: string | null): X509Certificate | undefined {
+  const pems = text?.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
+  const all = pems.map((pem) => new X509Certificate(pem));
+  // A renewed CA certificate may have been appended to the old one.
+  const current = file.endsWith('/ca.pem') ? all.find((one) => isValidAt(periodOf(one), new Date())) : undefined;
+  return current ?? all[0];
+}
+
+export type Period = Pick<CertificateFacts, 'begins' | 'expires'>;
 
 export function isValidAt({ begins, expires }: Period, time: Date): boolean {
   return begins <= time && time <= expires;
 }
 
-function periodOf({ validFrom, validTo }: X509Certificate): Period {
+export function periodOf({ validFrom, validTo }: X509Certificate): Period {
   return { begins: new Date(validFrom), expires: new Date(validTo) };
 }
 

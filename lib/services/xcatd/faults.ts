@@ -6,7 +6,7 @@ import { Failure } from '../../ocf/failure';
 import { readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
 import type { RoleState } from '../../role-state/role-state';
-import { certificateFacts, handshakeFiles, isValidAt } from '../../xcat/certificates';
+import { certificateIn, handshakeFiles, isValidAt, type Period, periodOf } from '../../xcat/certificates';
 import { readTableFile, type SiteTable } from '../../xcat/client';
 import { policyObstacle } from './policy';
 
@@ -40,13 +40,17 @@ async function missingCertificate(site: SiteTable, { directory, deadline }: Role
 }
 
 async function outdatedCertificate(site: SiteTable, { directory, deadline }: RoleState): Promise<Failure | undefined> {
-  const used: readonly string[] = handshakeFiles(site.configDirectory).flat();
-  const all = await certificateFacts(directory, deadline, site.configDirectory);
   const now = new Date();
   const clocks = [now, ...(await differingClocks(now, deadline))];
-  const outdated = all.find((one) => used.includes(one.file) && !clocks.some((time) => isValidAt(one, time)));
-  if (!outdated) return undefined;
-  const { file, begins, expires } = outdated;
+  for (const file of handshakeFiles(site.configDirectory).flat()) {
+    const certificate = certificateIn(file, await sharedStorage(directory, deadline).read(directory + file));
+    const period = certificate && periodOf(certificate);
+    if (period && !clocks.some((time) => isValidAt(period, time))) return outdated(file, period, now);
+  }
+  return undefined;
+}
+
+function outdated(file: string, { begins, expires }: Period, now: Date): Failure {
   const minute = (date: Date) => `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
   const what =
     now > expires ? `expired on ${minute(expires)};` : `is not valid before ${minute(begins)}; check the clock, or`;

@@ -104,6 +104,15 @@ test("a certificate is not blamed if it is unused, or valid by the passive node'
   t.match(await run('monitor'), failure);
 });
 
+test('a damaged certificate hides neither an expired one nor a rule of the policy table', async (t) => {
+  const { world, run } = await node(t);
+  writeFileSync('/shared/etc/xcat/cert/server-cert.pem', valid.replace('MIHS', ''));
+  Object.assign(world, { lsxcatd: denial, rules: '0.5,*,localhost,deny\n' });
+  t.match(await run('monitor'), { code: 190, reason: /^\[policy-denies\]/ });
+  writeFileSync(`/shared${serverFile}`, expired);
+  t.match(await run('monitor'), { code: 190, reason: /^\[certificate-expired\]/ });
+});
+
 test('an expired certificate does not excuse an xcatd that has lost a process', async (t) => {
   const { mn1, run } = await node(t);
   writeFileSync(`/shared${serverFile}`, expired);
