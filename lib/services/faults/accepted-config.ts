@@ -3,9 +3,10 @@ import { withFields } from '../../host/files/json';
 import { withLockOrTimeout } from '../../host/lock';
 import { bootId } from '../../host/run-state';
 import { sharedStorage } from '../../host/storage/storage';
+import type { Deadline } from '../../ocf/deadline';
 import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
-import type { ServiceName } from '../catalogue';
+import { catalogue, type ServiceName } from '../catalogue';
 import { newKeptDirectory, runOnStorage } from '../data/directories';
 import { afterMove, formerHostsFor } from '../data/peer-addresses';
 import { accountsOf, dataOf, saveServiceFiles } from '../data/record';
@@ -19,7 +20,7 @@ import {
 } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
 import { type Configuration, type Files, readConfiguration } from './configuration';
-import { type KeptEdit, notesOf } from './notes';
+import { type KeptEdit, notesOf, type ServiceNotes } from './notes';
 
 /** The copy, in the role state, of the last configuration that a service has accepted. */
 export interface AcceptedConfig extends ConfiguredInterfaces, Pick<Configuration, 'files' | 'digest'> {
@@ -105,7 +106,23 @@ export function forgetKeptEdit(name: ServiceName, roleState: RoleState): Promise
   return roleState.remove(`kept-${name}`);
 }
 
-/** For a stop: ends the notice if the configuration has been edited again, which no deep monitor may have seen yet. */
+/** Whether the administrator has edited the configuration again. Where nodeset does that too, the copy must have been put back. */
+export async function isRepaired(
+  { name, units }: ServiceInstance,
+  { kept, digest: former }: NonNullable<ServiceNotes['replaced']>,
+  { files, digest, isLost }: Configuration,
+  deadline: Deadline,
+): Promise<boolean> {
+  if (isLost || digest === former) return false;
+  if (!catalogue[name].generator?.isRewrittenByNodeset?.(units, Object.values(files))) return true;
+  for (const [path, text] of Object.entries(files)) {
+    const copy = await sharedStorage(kept, deadline).read(join(kept, path));
+    if (copy !== null && copy !== text) return false;
+  }
+  return true;
+}
+
+/** For a stop: ends the notice after a repair, which no deep monitor may have seen yet. */
 export async function forgetRepairedEdit(
   service: ServiceInstance,
   site: SiteTable,
@@ -114,7 +131,8 @@ export async function forgetRepairedEdit(
 ): Promise<void> {
   const { replaced } = notesOf(resource)[service.name] ?? {};
   const current = replaced && (await readConfiguration(service, site, roleState.deadline));
-  if (current && !current.isLost && current.digest !== replaced.digest) await forgetKeptEdit(service.name, roleState);
+  if (current && (await isRepaired(service, replaced, current, roleState.deadline)))
+    await forgetKeptEdit(service.name, roleState);
 }
 
 /** Replaces configuration files of a service, each atomically. @throws Failure `storage-*`; system errors. */

@@ -15,7 +15,7 @@ import { pendingRejection } from '../actions/review-config';
 import { catalogue } from '../catalogue';
 import { recordGenerated } from '../data/record';
 import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
-import { forgetKeptEdit, saveAccepted } from '../faults/accepted-config';
+import { forgetKeptEdit, isRepaired, saveAccepted } from '../faults/accepted-config';
 import { isBeingConfigured } from '../faults/configuration';
 import { clearFailedStarts } from '../faults/failed-starts';
 import { note, notesOf, type ServiceNotes } from '../faults/notes';
@@ -108,9 +108,8 @@ async function recordReview({ name, service, review }: Observation, context: Act
     await write((roleState) => saveAccepted(service, accepted, roleState), { reviewed });
   }
   if (!replaced) return;
-  // The administrator has edited the configuration again, or deleted the copy.
-  const isEdited = accepted !== undefined && accepted.digest !== replaced.digest;
-  if (isEdited || (await sharedStorage(replaced.kept, deadline).kinds([replaced.kept]))[0] === 'absent')
+  const [copy] = await sharedStorage(replaced.kept, deadline).kinds([replaced.kept]);
+  if (copy === 'absent' || (accepted && (await isRepaired(service, replaced, accepted, deadline))))
     await write((roleState) => forgetKeptEdit(name, roleState), { replaced: undefined });
 }
 

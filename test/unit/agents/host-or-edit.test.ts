@@ -5,9 +5,15 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { roleStateIn } from '../../../lib/role-state/role-state';
+import { noteKeptEdit } from '../../../lib/services/actions/start-recovery';
 import { catalogue } from '../../../lib/services/catalogue';
 import { saveChanges } from '../../../lib/services/data/save-state';
-import { saveAccepted } from '../../../lib/services/faults/accepted-config';
+import {
+  forgetRepairedEdit,
+  keepEdits,
+  saveAccepted,
+  saveKeptEdit,
+} from '../../../lib/services/faults/accepted-config';
 import { readConfiguration } from '../../../lib/services/faults/configuration';
 import { sharedFault } from '../../../lib/services/faults/shared-fault';
 import { running } from '../../../lib/services/running';
@@ -62,6 +68,7 @@ async function node(t: Test, files: Record<string, string>, programs: Record<str
   const roleState = roleStateIn('/shared', Deadline.in(3_600_000));
   return {
     mn1,
+    roleState,
     run: (action, depth: 0 | 10 = 0) => mn1.run(agent, action, {}, depth),
     accept: async (service) =>
       saveAccepted(service, await readConfiguration(service, site, roleState.deadline), roleState),
@@ -196,6 +203,39 @@ test('a reload that Kea has refused is reported until it loads the files', async
   }
   world.journal = 'Started kea-dhcp4.service.\n';
   t.strictSame([await run('monitor', 10), isAccepted()], [success, true]);
+});
+
+/** Sets the present file aside for `text`, as a takeover does. Returns the path of the copy. */
+async function setAside(service, file: string, text: string, roleState): Promise<string> {
+  const { kept } = await keepEdits(service, { [file]: text }, roleState);
+  await saveKeptEdit(service.name, { message: 'an edit is kept', kept }, roleState);
+  writeFileSync(file, text);
+  await noteKeptEdit(service, site, roleState, 'xcat-services');
+  return kept + file;
+}
+
+test("nodeset's rewrite of Kea's file does not end the notice of a kept edit, but putting the copy back does", async (t) => {
+  const { world, run, roleState } = await withKea(t);
+  const copy = await setAside(kea, keaFile, '{}', roleState);
+  world.journal = 'INFO DHCP4_CONFIG_COMPLETE\n';
+  writeFileSync(keaFile, '{ "reservations": [] }');
+  t.match(await run('monitor', 10), { code: 190, reason: /^\[config-replaced\]/ });
+  for (const path of [copy, keaFile]) writeFileSync(path, '{ "corrected": 1 }');
+  t.strictSame(await run('monitor', 10), success);
+});
+
+test("a stop keeps the notice of a kept edit if nodeset writes to ISC dhcpd's file, until the copy is moved back", async (t) => {
+  const [file, service] = ['/etc/dhcp/dhcpd.conf', { name: 'dhcpd', units: ['dhcpd'] } as const];
+  const { roleState } = await node(t, { [file]: 'typo\n' }, {});
+  const copy = await setAside(service, file, 'good;\n', roleState);
+  const isKeptByStop = async () => {
+    await forgetRepairedEdit(service, site, roleState, 'xcat-services');
+    return existsSync(`${luggage}/kept-dhcpd.json`);
+  };
+  writeFileSync(file, 'good;\n#xCAT host declaration for cn1 aka host cn1 start\n');
+  t.equal(await isKeptByStop(), true);
+  rmSync(copy);
+  t.equal(await isKeptByStop(), false);
 });
 
 const consoles = '/etc/conserver.cf';
