@@ -81,17 +81,21 @@ export async function correctDhcpConfiguration(asked: string | undefined): Promi
   const held = await heldAddresses(deadline);
   const backend = asked === 'kea' ? 'kea' : 'isc';
   const { server, paths } = backends[backend];
-  const lines: string[] = [];
-  for (const path of paths) {
-    const { files, faults, remaining } = withVirtualAddresses(backend, readConfigFiles(path), virtual, held);
-    lines.push(...remaining.map((fault) => `${path} ${fault}`));
+  const correct = async (path: string): Promise<string[]> => {
+    const found = readConfigFiles(path);
+    const { files, faults, remaining } = withVirtualAddresses(backend, found, virtual, held);
+    const lines = remaining.map((fault) => `${path} ${fault}`);
+    if (files.size === 0) return lines;
     const rejection = await rejectionOfRewrite({ server, path }, files, deadline);
-    if (rejection) lines.push(`${path} is left as it is, without the virtual addresses: ${rejection.cause}`);
-    else if (files.size > 0) {
-      await writeConfigFiles(files);
-      lines.push(`corrected ${path}, which ${faults.join(' and ')}`);
-    }
-  }
+    // systemd keeps restarting a server with a bad file, so this also runs while makedhcp or an administrator repairs it.
+    const current = readConfigFiles(path);
+    if ([...files.keys()].some((file) => current.get(file) !== found.get(file))) return correct(path);
+    if (rejection) return [...lines, `${path} is left as it is, without the virtual addresses: ${rejection.cause}`];
+    await writeConfigFiles(files);
+    return [...lines, `corrected ${path}, which ${faults.join(' and ')}`];
+  };
+  const lines: string[] = [];
+  for (const path of paths) lines.push(...(await correct(path)));
   return lines;
 }
 
