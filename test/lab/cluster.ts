@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { Parser } from 'xml2js';
 import { corosyncConf } from './corosync';
 import type { LabNode } from './node';
@@ -62,9 +63,12 @@ export async function startCluster(nodes: readonly LabNode[], address: (index: n
   const names = nodes.map((node) => node.name);
   const corosync = corosyncConf(names, address);
   const cib = '/var/lib/pacemaker/cib/cib.xml';
+  const key = randomBytes(128).toString('hex');
   await Promise.all(
     nodes.map(async (node) => {
       await node.writeFile('/etc/corosync/corosync.conf', corosync);
+      // Every cluster that pcs or crmsh creates has one. The lab saves corosync the work of using it.
+      await node.writeFile('/etc/corosync/authkey', key, 0o400);
       await node.writeFile(cib, startingCib, 0o600);
       await node.run(['chown', 'hacluster:haclient', cib]);
       await node.run(['systemctl', '--quiet', 'enable', 'corosync', 'pacemaker'], withoutInitScripts);

@@ -58,6 +58,8 @@ async function setUpPostgresql(node: LabNode, addresses: readonly string[]): Pro
   const program = isDebian ? 'pgsqlsetup.local' : 'pgsqlsetup';
   const access = addresses.flatMap((address) => ['-a', address]);
   await withPassword(node, ['XCATPGPW'], [program, '-i', ...access]);
+  // The other node lacks the copy, and would not be ready.
+  if (isDebian) await node.run(['rm', `/opt/xcat/bin/${program}`]);
 }
 
 /** What postgresql-setup does where the package leaves it to the administrator. */
