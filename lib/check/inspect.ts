@@ -6,6 +6,7 @@ import { messageOf } from '../ocf/failure';
 import { readinessCheck, verdictQuestions } from '../readiness/check';
 import { localStateChecks } from '../readiness/comparison/checks';
 import { comparisonQuestions } from '../readiness/comparison/facts';
+import type { DetailedFinding } from '../readiness/comparison/file-findings';
 import { firewallCheck, firewallQuestions } from '../readiness/firewall';
 import { type Answers, answersTo, NotApplicable } from '../site/fact';
 import type { Finding, Severity } from '../site/finding';
@@ -63,7 +64,7 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
 };
 
 /** The result of one check. */
-export interface CheckResult extends Finding {
+export interface CheckResult extends DetailedFinding {
   readonly id: string;
   readonly group: string;
   readonly title: string;

@@ -70,7 +70,7 @@ function hasFound({ state, advice }: Row): boolean {
 }
 
 function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[] {
-  const { id, title, state, evidence, adviceLines } = result;
+  const { id, title, state, evidence, adviceLines, details = [] } = result;
   const [word, colour] = marks[state];
   const line = `  ${coloured(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
   if (!hasFound(result) && shown !== 'evidence') return [line];
@@ -78,6 +78,7 @@ function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[
   return [
     line,
     ...(evidence ? [`           found: ${evidence}`] : []),
+    ...(shown === 'found' ? [] : details.map((text) => `                  ${text}`)),
     ...adviceLines.map((text, at) => `           ${at === 0 ? label : '      '} ${text}`),
   ];
 }

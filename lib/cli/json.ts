@@ -75,7 +75,7 @@ export class JsonReporter implements Reporter {
 }
 
 /** Formats the set-up's plan for --dry-run. */
-export function planAsJson({ context, checked, warnings }: PreparedSetup): string {
+export function planAsJson({ context, checked, warnings, notes }: PreparedSetup): string {
   return jsonText({
     node: context.node,
     mode: context.mode,
@@ -83,6 +83,7 @@ export function planAsJson({ context, checked, warnings }: PreparedSetup): strin
     warnings,
     steps: withStepAliases(planLines(checked, context).map(planLineAsJson)),
     takes: context.inventory ?? null,
+    notes,
   });
 }
 
@@ -90,7 +91,7 @@ export function planAsJson({ context, checked, warnings }: PreparedSetup): strin
 export function firstStepAsJson(line: PlanLine, rest: string, node: string | null = null): string {
   const changes = line.finding.state === 'todo';
   const warnings = [rest, ...(line.finding.warnings ?? [])];
-  return jsonText({ node, mode: null, changes, warnings, steps: [planLineAsJson(line)], takes: null });
+  return jsonText({ node, mode: null, changes, warnings, steps: [planLineAsJson(line)], takes: null, notes: [] });
 }
 
 /** Formats the result of a set-up. `error` is the error that ended it early, if any. */

@@ -81,7 +81,7 @@ async function runSteps(driver: Driver, prepared: PreparedSetup): Promise<void> 
   const { checked, context } = prepared;
   await driver.carryOut({
     name: context.options.restore ? 'the restore' : 'the set-up',
-    plan: describePlan(planLines(checked, context)),
+    plan: describePlan(planLines(checked, context)) + prepared.notes.map((note) => `note: ${note}\n`).join(''),
     warnings: prepared.warnings,
     switches: switchedPaths(prepared),
     question: questionOf(prepared),

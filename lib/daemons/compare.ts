@@ -3,9 +3,9 @@ import type { Answered } from '../check/readiness/answer';
 import { uptimeSeconds } from '../host/clock';
 import { bootId } from '../host/run-state';
 import { Deadline, waitUntil } from '../ocf/deadline';
-import { attempt, messageOf } from '../ocf/failure';
-import { recallState } from '../readiness/cache';
-import { refreshReport, stateDirectory } from '../readiness/comparison/refresh';
+import { attempt, messageOf, succeeds } from '../ocf/failure';
+import { recallState, stateDirectory } from '../readiness/cache';
+import { refreshReport } from '../readiness/comparison/refresh';
 import { readDemands, readRequests, readVerdicts, staleSeconds, type Verdict } from '../readiness/messages';
 import { attachedSet } from '../xcat/attached';
 import { listedSides, uncollectedFiles } from '../xcat/records/listings';
@@ -57,8 +57,10 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
 async function testIfDue(say: (line: string) => void, deadline: Deadline): Promise<void> {
   const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
   const demands = await readDemands(deadline);
-  if (isTestDue(last, demands, uptimeSeconds()))
-    await (await import('../check/readiness/test.js')).testReadiness(last, demands, say, deadline);
+  if (!isTestDue(last, demands, uptimeSeconds())) return;
+  // The test waits for the active node, and a check that has asked for a new listing must not wait for both.
+  await succeeds(refreshReport(undefined, deadline));
+  await (await import('../check/readiness/test.js')).testReadiness(last, demands, say, deadline);
 }
 
 export function isTestDue(last: Verdict | undefined, demands: readonly string[], uptime: number): boolean {
@@ -97,5 +99,7 @@ async function answerIfAsked(activeSince: number, deadline: Deadline): Promise<v
     )
     .map(([node]) => node);
   if (last && fresh.size + silent.length === 0) return;
+  // The test compares the hosts as they are now. If this fails, so does the refresh at the end of the run, which reports it.
+  if (fresh.size > 0) await succeeds(refreshReport({}, deadline));
   await (await import('../check/readiness/answer.js')).answerRequests({ activeSince, last, fresh, silent }, deadline);
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { namesIn, readLocalFile } from './files/local-file';
+import { sortedUnique } from './lists';
 import { isInstalled, run, runOk } from './programs/run';
 
 // Queries the package managers.
@@ -49,6 +50,35 @@ export async function rpmFiles(names: RegExp, deadline: Deadline): Promise<Packa
     package: name,
     built: Number(built),
   }));
+}
+
+/** The files that change when a package is installed or removed. */
+export const packageDatabases = [
+  '/var/lib/dpkg/status',
+  ...['/var/lib/rpm', '/usr/lib/sysimage/rpm'].flatMap((directory) =>
+    ['Packages', 'Packages.db', 'rpmdb.sqlite'].map((name) => join(directory, name)),
+  ),
+];
+
+/** The versions of the installed packages by name. Some, such as the kernel, have several. @throws Failure as runOk. */
+export async function installedPackages(deadline: Deadline): Promise<Map<string, string>> {
+  const queries = {
+    'dpkg-query': ['--show', `--showformat=\${db:Status-Status} \${Package} \${Version}\\n`],
+    rpm: [
+      '--query',
+      '--all',
+      '--nodigest',
+      '--nosignature',
+      '--queryformat=installed %{NAME} %{VERSION}-%{RELEASE}\\n',
+    ],
+  };
+  const versions = new Map<string, string[]>();
+  for (const [program, words] of Object.entries(queries).filter(([name]) => isInstalled(name))) {
+    const { stdout } = await runOk(program, words, { deadline, timeoutMs: 20_000 });
+    for (const [, name = '', version = ''] of stdout.matchAll(/^installed (\S+) (\S+)$/gm))
+      versions.set(name, [...(versions.get(name) ?? []), version]);
+  }
+  return new Map([...versions].map(([name, all]) => [name, sortedUnique(all).join(' and ')]));
 }
 
 /** Those of the files that no package has installed, or that have been edited since. @throws Failure as runOk; system errors. */

@@ -33,10 +33,14 @@ export const nodeAttributes = {
   /** The requests that xcatd is processing, which a move would cut off. */
   xcatdRequests: privateOne('xcatha-requests'),
 
-  /** The node's report for the comparison of the hosts. */
+  /** The node's encrypted listing, for the comparison of the hosts. It is long and seldom changes. */
+  listingPage: (page: number) => privateOne(`xcatha-listing-${page}`),
+  /** Which listing is current, and since when. */
+  listingHead: privateOne('xcatha-listing'),
+  /** Any node: a command wants new listings. */
+  listingDemand: privateOne('xcatha-listing-demand'),
+  /** The report of releases up to 0.4.0. */
   comparison: privateOne('xcatha-compare'),
-  /** Separate, because Pacemaker logs every new value and the report is long and seldom changes. */
-  comparisonTime: privateOne('xcatha-compare-time'),
 
   /** Tells a node whose timer does not run from one whose release has no readiness test. */
   testSupported: privateOne('xcatha-test-supported'),

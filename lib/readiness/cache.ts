@@ -3,7 +3,9 @@ import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
 import { jsonValue } from '../host/files/json';
 import { readLocalFile } from '../host/files/local-file';
-import { stateDirectory } from './comparison/refresh';
+
+/** Only root can read it. */
+export const stateDirectory = '/run/xcatha-compare';
 
 /** A result is kept this many times as long as it took, so that each costs at most 0.1% of a core. */
 const pauseFactor = 1000;

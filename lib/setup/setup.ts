@@ -6,6 +6,7 @@ import { addressesOfName, namesOfAddress } from '../host/names/name-service';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
+import { comparisonForPlan, type PlanRemarks } from '../readiness/comparison/plan';
 import { assumptions } from '../services/assumptions';
 import { Journal, lockFile } from '../site/journal';
 import type { SetupOptions } from '../site/options';
@@ -33,6 +34,8 @@ export interface PreparedSetup {
   readonly checked: readonly CheckedStep<Step>[];
   /** Things that the administrator should know, but may have intended. */
   readonly warnings: readonly string[];
+  /** Further differences from the other host, which need no action. */
+  readonly notes: readonly string[];
 }
 
 /**
@@ -111,11 +114,22 @@ export async function prepare(
     context,
     (step) => waiting(`planning the step: ${step.name}`),
   );
+  waiting("comparing this host's files and jobs");
+  const { warnings, notes } = await hostRemarks(context);
   return {
     context,
     checked,
-    warnings: [...(plan.warnings?.(context) ?? []), ...warningsOf(context), ...plannedWarnings(checked)],
+    warnings: [...(plan.warnings?.(context) ?? []), ...warningsOf(context), ...warnings, ...plannedWarnings(checked)],
+    notes,
   };
+}
+
+/** On a host that is set up, `check` says the same. */
+async function hostRemarks(context: SetupContext): Promise<PlanRemarks> {
+  const { isNew, options, node, clusterNodes, directory, attachments, shares, mode } = context;
+  if (!isNew || options.restore) return { warnings: [], notes: [] };
+  const shared = [...attachments.map(({ path }) => path), ...shares];
+  return comparisonForPlan({ node, clusterNodes, directory, shared, isLater: mode === 'join' });
 }
 
 /** Whether the shared data would come from an xCAT that defines no nodes, which is correct only at a new site. */

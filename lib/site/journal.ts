@@ -4,7 +4,7 @@ import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import type { SetupOptions } from './options';
 
-const journalFile = '/var/lib/xcatha/journal.json';
+export const journalFile = '/var/lib/xcatha/journal.json';
 
 /** The first node puts its data on the shared directory (`create`), every later one joins. */
 export type Mode = 'create' | 'join';

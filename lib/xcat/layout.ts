@@ -17,7 +17,7 @@ export const databaseEngines: readonly DatabaseEngine[] = ['sqlite', ...serverEn
 export const xcatdUnit = 'xcatd';
 
 /** Where xCAT's build puts its version: `'Version '    . '2.19.0' . ' (git commit …`. */
-const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
+export const versionFile = '/opt/xcat/lib/perl/xCAT/Version.pm';
 
 /** The version of this node's xCAT, if its files state one. Throws system errors. */
 export function installedVersion(): string | undefined {

@@ -37,6 +37,7 @@ test('if the move fails, the drill verifies the services on the original node', 
 
 test('a drill from the passive node detects a service that runs but does not serve', async (t) => {
   const fault = '/etc/apache2/conf-enabled/fault.conf';
+  await standby.writeFile('/etc/xcatha.ignore', `${fault}\n`);
   await standby.writeFile(fault, 'Redirect 503 /install\n');
   const { code, stdout, stderr } = await drill(standby, '--json');
   t.equal(code, 1, stderr);

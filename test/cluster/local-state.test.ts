@@ -113,12 +113,12 @@ test('check names what differs between the hosts, and writes nothing to the CIB'
   };
   await waitUntil(allDiffer, 240_000, 'all four checks warn');
   t.match(found, [
-    /^warning: \/etc\/passwd differs on mn2, \/srv\/sync\/\* is missing on mn2 \(its report is \d+ (s|min) old\)$/,
+    /^warning: \/etc\/passwd differs on mn2 \(changed last on mn1\), \/srv\/sync\/shadow is missing on mn2 \(its report is \d+ (s|min) old\)$/,
     /mysite\.pm is missing on mn2/,
     /~alice\/\.xcat is missing on mn2/,
     /net\.ipv4\.ip_forward is 1 on mn1 and 0 on mn2/,
   ]);
-  t.notMatch(await mn1.run(['cibadmin', '--query']), /xcatha-compare/);
+  t.notMatch(await mn1.run(['cibadmin', '--query']), /xcatha-listing/);
   await mn2.run(['sh', '-ec', `${differ}; sysctl -q net.ipv4.ip_forward=1`]);
   const states = await findings(mn2, [...compared, 'nodes-reporting', 'vip-ssh']);
   t.same(

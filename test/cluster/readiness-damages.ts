@@ -142,6 +142,20 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^standby-gateway: 10\.88\.0\.100 is the gateway of 10\.88\.0\.0\/24, but only mn\d masquerades/m,
       },
       {
+        what: 'a plugin is on the active node only',
+        onActive: { make: `mkdir -p ${plugins}; echo '1;' > ${plugins}/site.pm`, undo: `rm ${plugins}/site.pm` },
+        make: '',
+        undo: '',
+        reason: /^nodes-plugins: .*site\.pm is missing on/m,
+      },
+      {
+        what: 'a template is on the active node only',
+        onActive: { make: 'echo clearpart > /opt/xcat/site.tmpl', undo: 'rm /opt/xcat/site.tmpl' },
+        make: '',
+        undo: '',
+        reason: /^nodes-files: .*site\.tmpl is missing on/m,
+      },
+      {
         what: 'the state directory is full',
         make: `cd /var/lib; cp -a xcatha /root/state; mount -t tmpfs -o size=2m full xcatha; cp -a /root/state/. xcatha
           cat /dev/zero > xcatha/filler || true`,
@@ -196,11 +210,10 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^nodes-versions: mn\d has xCAT 2\.\S+, this node 1\./m,
       },
       {
-        what: 'a plugin is on the active node only',
-        onActive: { make: `mkdir -p ${plugins}; echo '1;' > ${plugins}/site.pm`, undo: `rm ${plugins}/site.pm` },
-        make: '',
-        undo: '',
-        reason: /^nodes-plugins: .*site\.pm is missing on/m,
+        what: 'rsyslog has a further rule',
+        make: "echo '*.* stop' > /etc/rsyslog.d/quiet.conf",
+        undo: 'rm /etc/rsyslog.d/quiet.conf',
+        reason: /^nodes-files: (?!.*\/opt\/xcat).*quiet\.conf is missing on/m,
       },
       {
         what: 'an interface that xCAT serves is down',

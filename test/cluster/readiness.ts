@@ -31,15 +31,28 @@ async function attributes(node: LabNode): Promise<string[]> {
   );
 }
 
+/** Runs the service of a node's timer. */
+async function start(node: LabNode, ...mode: string[]): Promise<void> {
+  // systemd limits the rate of starts.
+  await node.exec(['systemctl', 'reset-failed', 'xcatha-compare']);
+  await node.run(['systemctl', 'start', ...mode, 'xcatha-compare']);
+}
+
+/** Runs `check`, and has the passive node meet its demand for a new listing without waiting for the timer. */
+async function checkOutput(active: LabNode, passive: LabNode): Promise<string> {
+  const demand = async () =>
+    (await active.exec(['attrd_updater', '--query', '--name', 'xcatha-listing-demand'])).stdout;
+  const before = await demand();
+  const checking = active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs });
+  await waitUntil(async () => (await demand()) !== before, limitMs, 'check asks for a new listing');
+  await start(passive, '--no-block');
+  return (await checking).stdout;
+}
+
 /** Requests a readiness test, and runs both nodes' services instead of waiting for their timers. */
 async function retest(active: LabNode, passive: LabNode): Promise<Status> {
   const verdict = () =>
     active.run(['attrd_updater', '--query', '--name', 'xcatha-test-verdict', '--node', passive.name]);
-  const start = async (node: LabNode, ...mode: string[]) => {
-    // systemd limits the rate of starts.
-    await node.exec(['systemctl', 'reset-failed', 'xcatha-compare']);
-    await node.run(['systemctl', 'start', ...mode, 'xcatha-compare']);
-  };
   // A test that is under way may have seen the former state.
   const isIdle = async () =>
     (await passive.exec(['systemctl', 'is-active', 'xcatha-compare'])).stdout.trim() !== 'activating';
@@ -88,8 +101,7 @@ async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode
     'nothing else',
   );
   t.match(await attributes(active), [new RegExp(`^${passive.name} no: .*standby-`)]);
-  const checked = await active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs });
-  t.match(checked.stdout, /warning +nodes-ready /, 'check shows it too');
+  t.match(await checkOutput(active, passive), /warning +nodes-ready /, 'check shows it too');
   const move = await active.exec(['xcatha-failover', '--deactivate', '--force', '--dry-run']);
   t.match(move, { code: 0, stderr: `${passive.name} is not ready` }, 'a move warns');
   for (const { onActive, undo } of damages.toReversed())

@@ -132,7 +132,7 @@ const network: readonly Package[] = [
   {
     checkedIn: 'iproute2 4.18.0',
     programs: {
-      ip: { options: '-4 -j -json -o', commands: 'address link neighbour route' },
+      ip: { options: '-4 -6 -j -json -o', commands: 'address link neighbour route' },
       ss: '-H -K -n -t --listening --numeric --processes --tcp --udp',
     },
   },
@@ -214,6 +214,7 @@ const services: readonly Package[] = [
       rndc: { options: '', commands: 'flush reconfig status' },
     },
   },
+  { checkedIn: 'chrony 3.5', programs: { chronyc: '-m -n' } },
   { checkedIn: 'ISC DHCP 4.3.6', programs: { dhcpd: '-cf -t' } },
   { checkedIn: 'Apache 2.4.37', programs: { 'httpd apache2ctl': '-C -D -t' } },
   { checkedIn: 'OpenSSH 8.0p1', programs: { sshd: '-T -c -h -i' } },

@@ -9,6 +9,7 @@ import { bootId } from '../../host/run-state';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
 import { attributeOf, nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
+import { comparisonRemarks } from '../../readiness/comparison/checks';
 import { publishedComparison } from '../../readiness/comparison/facts';
 import { type ExchangeResult, readinessQuestions } from '../../readiness/facts';
 import { publishRequest, publishVerdict, readAnswer, type Verdict } from '../../readiness/messages';
@@ -48,11 +49,13 @@ export async function testReadiness(
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
   if (attachedSet() || (await site.atWork()) !== undefined) return;
   const at = Math.round(Date.now() / 1000);
+  const comparison = fact(() => publishedComparison(cluster, deadline));
   const reasons = await reasonsNotReady({
     ...site,
     ...readinessQuestions(exchanged, cluster, settings, deadline),
-    comparison: fact(() => publishedComparison(cluster, deadline)),
+    comparison,
   });
+  const compared = valueIfKnown(await comparison());
   if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
   const { blocked } = exchanged;
   const verdict = {
@@ -63,7 +66,7 @@ export async function testReadiness(
     unansweredSince,
     demands,
     reasons,
-    remarks,
+    remarks: [...remarks, ...(compared ? comparisonRemarks(compared, activeNode) : [])],
     blocked,
     closedPorts,
   };

@@ -1,43 +1,157 @@
-import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import { errnoOf } from '../../ocf/failure';
+import { createHmac } from 'node:crypto';
+import { lstatSync, readdirSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
+import type { Deadline } from '../../ocf/deadline';
+import { attempt, errnoOf } from '../../ocf/failure';
+import { decodeLossless, encodeLossless } from './lossless-text';
 import { expandGlob, realPath } from './path-lookup';
+import { isBelow } from './paths';
 
-/** How much content one fingerprint reads. Files beyond that count by name, mode and size. */
+/** A digest of a file's name, mode and content; its modification time in seconds since 1970; and its real path if it is a link. */
+export type Fingerprint = readonly [digest: string, modified: number, target?: string];
+
+export interface Fingerprints {
+  readonly files: Readonly<Record<string, Fingerprint>>;
+  /** Why files are left out, if any are. */
+  readonly gap?: string | undefined;
+  /** Whether some are left out only because there was no time to read them. */
+  readonly isBehind?: true | undefined;
+}
+
+/** The digests of an earlier run, each with the stamp that its file had. */
+export type KnownDigests = Readonly<Record<string, readonly [stamp: string, digest: string]>>;
+
+export interface Selection {
+  /** Files and directories, with wildcards. */
+  readonly patterns: readonly string[];
+  readonly isLeftOut: (path: string) => boolean;
+  /** By default, a link that leads out of its tree counts as what it leads to. */
+  readonly keepsLink?: (path: string) => boolean;
+  /** Reduces a text to what matters in it. */
+  readonly essence?: (text: string) => string;
+}
+
+export interface Limits {
+  readonly files: number;
+  /** No content is read after it. The next run continues with the files that are not known yet. */
+  readonly reading: Deadline;
+  /** Nothing below these is accessed, even through a link. */
+  readonly skipped: readonly string[];
+}
+
+/** A link into these counts by its text. */
+const volatile = ['/proc', '/sys', '/dev', '/run'];
+/** Larger files count by mode and size. */
 const contentBytes = 64 * 1024 * 1024;
+/** A file's times advance in ticks of the kernel, so a second write within one tick would leave its stamp as it is. */
+const tickMs = 20;
 
-/**
- * Returns a digest of the names, modes and contents of everything that a shell pattern matches, recursively and following links. Returns
- * undefined if nothing matches. Nothing in `skipped` is accessed, even through a link. Blocks on hung storage.
- */
-export function fingerprint(pattern: string, skipped: readonly string[] = []): string | undefined {
-  const hash = createHash('sha256');
-  const visited = new Set<string>();
-  let budget = contentBytes;
-  const describe = (name: string, path: string): void => {
-    const stats = statSync(path, { throwIfNoEntry: false });
-    if (!stats || (stats.isDirectory() && visited.has(path))) return;
-    visited.add(path);
-    hash.update(`${name}\0${stats.mode}\0`);
-    if (stats.isDirectory()) for (const child of readdirSync(path).sort()) add(join(name, child), child, path);
-    if (!stats.isFile()) return;
-    hash.update(`${stats.size}\0`);
-    if (stats.size === 0 || stats.size > budget) return;
-    budget -= stats.size;
-    hash.update(readFileSync(path));
-  };
-  const add = (name: string, relative: string, directory: string): void => {
-    try {
-      const path = realPath(relative, directory, skipped);
-      if (path !== undefined) describe(name, path);
-    } catch (error) {
-      if (errnoOf(error) === 'ENOTDIR') return;
-      // An unreadable path, such as a home directory on NFS with root_squash, gives the same error on every node.
-      visited.add(name);
-      hash.update(`${name}\0${errnoOf(error)}\0`);
+/** What changes with every write to a file, also with one that restores its modification time. */
+export function stampOf({ ino, size, ctimeMs }: Stats): string {
+  return `${ino} ${size} ${ctimeMs}`;
+}
+
+/** Lists trees of files with their digests, and reads only those that have changed since an earlier run. Blocks on hung storage. */
+export class Fingerprinter {
+  /** For the next run. */
+  readonly digests: Record<string, KnownDigests[string]> = {};
+  /** Whether any content has been read. */
+  hasRead = false;
+  private count = 0;
+
+  constructor(
+    private readonly key: Buffer,
+    private readonly known: KnownDigests,
+    private readonly limits: Limits,
+  ) {}
+
+  digestOf(name: string, content: string | Buffer): string {
+    return createHmac('sha256', this.key).update(`${name}\0`).update(content).digest('base64url').slice(0, 8);
+  }
+
+  list({ patterns, isLeftOut, keepsLink, essence }: Selection): Fingerprints {
+    const { skipped, files: limit } = this.limits;
+    const files: Record<string, Fingerprint> = {};
+    let gap: string | undefined;
+    let isBehind: true | undefined;
+
+    /** `name` leads to `path`. `above` has the directories on the way there, the tree's first. */
+    const add = (name: string, path: string, above: readonly string[], target?: string): void => {
+      const stats = lstatSync(onDisk(path));
+      if (stats.isDirectory()) {
+        if (above.includes(path)) return;
+        const inside = [...above, path];
+        for (const child of namesIn(path)) guarded(`${name}/${child}`, (next) => add(next, `${path}/${child}`, inside));
+        return;
+      }
+      if (stats.isSymbolicLink() && !keepsLink?.(name)) {
+        const real = attempt(() => realPath(path, '/', [...skipped, ...volatile]), 'ENOTDIR');
+        if (real !== undefined && !isBelow(real, above.slice(0, 1)) && lstatSync(real, { throwIfNoEntry: false })) {
+          add(name, real, above, real);
+          return;
+        }
+      }
+      if (name in files || !(stats.isFile() || stats.isSymbolicLink())) return;
+      const digest = ++this.count > limit ? undefined : this.fileDigest(name, path, stats, essence);
+      const modified = Math.floor(stats.mtimeMs / 1000);
+      if (digest !== undefined) files[name] = target === undefined ? [digest, modified] : [digest, modified, target];
+      else if (this.count > limit) gap ??= `the limit of ${limit} files is reached at ${name}`;
+      else isBehind = true;
+    };
+
+    const guarded = (name: string, work: (name: string) => void): void => {
+      if (isLeftOut(name)) return;
+      if (this.count > limit) gap ??= `the limit of ${limit} files is reached before ${name}`;
+      else
+        try {
+          work(name);
+        } catch (error) {
+          const errno = errnoOf(error);
+          if (errno === undefined) throw error;
+          if (errno !== 'ENOENT' && errno !== 'ENOTDIR') gap ??= `${name} cannot be read (${errno})`;
+        }
+    };
+
+    for (const top of patterns.flatMap((pattern) => expandGlob(pattern, skipped)))
+      guarded(top, () => {
+        const real = realPath(top, '/', skipped);
+        if (real !== undefined) add(top, real, [], lstatSync(top).isSymbolicLink() ? real : undefined);
+      });
+    return { files, gap, isBehind };
+  }
+
+  /** Undefined if there is no time to read the file. */
+  private fileDigest(name: string, path: string, stats: Stats, essence: Selection['essence']): string | undefined {
+    const id = essence ? `text:${name}` : name;
+    const stamp = stampOf(stats);
+    const known = this.digests[id] ?? this.known[id];
+    if (known?.[0] === stamp) {
+      this.digests[id] = known;
+      return known[1];
     }
-  };
-  for (const path of expandGlob(pattern, skipped)) add(path, path, '/');
-  return visited.size === 0 ? undefined : hash.digest('hex');
+    if (this.limits.reading.passed()) return undefined;
+    const isSettled = Math.abs(Date.now() - stats.ctimeMs) > tickMs;
+    const digest = this.digestOf(`${name}\0${stats.mode}`, contentOf(path, stats, essence));
+    this.hasRead = true;
+    if (isSettled) this.digests[id] = [stamp, digest];
+    return digest;
+  }
+}
+
+function contentOf(path: string, stats: Stats, essence: Selection['essence']): string | Buffer {
+  // systemctl writes either spelling of the same directory.
+  if (stats.isSymbolicLink()) return readlinkSync(onDisk(path)).replace(/^\/usr(?=\/lib\/)/, '');
+  // A file of /proc has no size, and reading it may never end.
+  if (stats.size === 0 || stats.size > contentBytes) return String(stats.size);
+  return essence ? essence(readFileSync(onDisk(path), 'latin1')) : readFileSync(onDisk(path));
+}
+
+/** A name need not be UTF-8. */
+function namesIn(directory: string): string[] {
+  const names = readdirSync(onDisk(directory));
+  if (!names.some((name) => name.includes('\uFFFD'))) return names.sort();
+  return readdirSync(onDisk(directory), 'buffer').map(decodeLossless).sort();
+}
+
+function onDisk(path: string): string | Buffer {
+  return /[\udc80-\udcff]/.test(path) ? encodeLossless(path) : path;
 }

@@ -1,135 +1,108 @@
-import { NotApplicable, valueOrSkip } from '../../site/fact';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
 import { ageText, type Finding, mergeFindings, ok, warning } from '../../site/finding';
 import { type Check, check, clusterOrSkip, requireFinished } from '../../site/site';
-import { type ComparisonFacts, staleSeconds } from './facts';
-import type { Digests, Values } from './measure';
+import { comparisons, type HostComparison } from './comparisons';
+import { type Comparison, type ComparisonFacts, type Peer, staleSeconds } from './facts';
+import type { DetailedFinding } from './file-findings';
+import { keyAdvice } from './key';
+import { isBehind } from './listing';
+import { pairOf } from './pair';
+import { matcher } from './places';
 import { compareTimer } from './refresh';
-import { areComparable, type NodeReport, type Report } from './report';
+import { unguardedFindings } from './state-findings';
 
-/** How many differences a finding names. */
-const namedLimit = 8;
+const reportingId = 'nodes-reporting';
+const reportingTitle = 'this node reports its local files to the other nodes';
 
 /** Compares what the management node depends on and what does not move with it. */
 export const localStateChecks: readonly Check<ComparisonFacts>[] = [
-  check('nodes-reporting', 'this node reports its local files to the other nodes', (facts) => {
+  check(reportingId, reportingTitle, (facts) => {
     requireFinished(facts);
-    const { timerRuns, own } = valueOrSkip(facts.comparison);
-    if (!timerRuns) return warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
-    const { sources, omitted } = own.scope;
-    if (!omitted) return ok(`${compareTimer} runs`);
-    return warning(
-      `${omitted} sources of the synclists, those after ${sources.at(-1)}, are not compared: Pacemaker limits the size of a report`,
-      'name them with wildcards in the synclists, or keep them in /install',
-    );
+    const comparison = valueOrSkip(facts.comparison);
+    const timer = comparison.timerRuns
+      ? ok(`${compareTimer} runs`)
+      : warning(`${compareTimer} does not run`, 'run xcatha-setup again on this node');
+    return mergeFindings(timer, ...obstacleFindings(comparison.own !== undefined, comparison.others));
   }),
-  ...differenceChecks('all'),
+  ...comparisons.map((one) => check<ComparisonFacts>(one.id, one.title, (facts) => compareWithEach(facts, one, false))),
 ];
 
-/** The comparisons for the readiness test of a passive node. */
-export const takeoverChecks = differenceChecks('takeover');
+/** The comparisons for the readiness test of a passive node. A report of another release or key is only a remark there. */
+export const takeoverChecks: readonly Check<ComparisonFacts>[] = [
+  check(reportingId, reportingTitle, (facts) => {
+    const damaged = valueOrSkip(facts.comparison).others.filter(
+      (peer) => 'obstacle' in peer && peer.obstacle === 'damaged',
+    );
+    return mergeFindings(...obstacleFindings(true, damaged));
+  }),
+  ...comparisons
+    .filter(({ weight }) => weight === 'takeover')
+    .map((one) => check<ComparisonFacts>(one.id, one.title, (facts) => compareWithEach(facts, one, true))),
+];
 
-/** Which differences count. `takeover` leaves out what only the active node lacks, because a takeover cures that. */
-type Counted = 'all' | 'takeover';
-
-interface FileKind {
-  readonly kind: keyof Digests;
-  readonly label?: (name: string) => string;
-  readonly afterFailover: string;
-  /** The effect of a file that the active node lacks. */
-  readonly now: string;
-  readonly advice: string;
+/** For the verdict of a readiness test that has not compared everything, and has no reason to show for that. */
+export function comparisonRemarks({ own, others }: Comparison, activeNode: string): string[] {
+  const peer = others.find(({ node }) => node === activeNode);
+  if (!peer) return [`the hosts are not compared: ${activeNode} has not listed its files`];
+  if ('obstacle' in peer) return obstacleFindings(own !== undefined, [peer]).map(({ evidence }) => evidence);
+  return [own, peer.listing].some((one) => one && isBehind(one)) ? ['not all files have been compared yet'] : [];
 }
 
-function differenceChecks(counted: Counted): Check<ComparisonFacts>[] {
-  return [
-    check('nodes-synclists', 'the sources of the synclists are the same on all nodes', (facts) =>
-      compareFiles(facts, counted, {
-        kind: 'synclists',
-        afterFailover: "updatenode -F and packimage would distribute the other node's files",
-        now: 'updatenode -F and packimage cannot distribute the files that it lacks',
-        advice: 'make them equal, or keep the sources in /install',
-      }),
-    ),
-    check('nodes-plugins', "xCAT's plugins are the same on all nodes", (facts) =>
-      compareFiles(facts, counted, {
-        kind: 'plugins',
-        afterFailover: 'commands would be missing or behave differently',
-        now: 'the commands of the plugins that it lacks are missing',
-        advice: 'install the same files on all nodes',
-      }),
-    ),
-    check('nodes-credentials', "xCAT's other users have the same credentials on all nodes", (facts) =>
-      compareFiles(facts, counted, {
-        kind: 'credentials',
-        label: (user) => `~${user}/.xcat`,
-        afterFailover: 'xcatd may refuse that user',
-        now: "a user without credentials there cannot run xCAT's commands",
-        advice: 'give the user an account and the same ~/.xcat on all nodes',
-      }),
-    ),
-    check('nodes-forwarding', 'IP forwarding is set alike on all nodes', (facts) => compareForwarding(facts, counted)),
-  ];
-}
-
-function compareFiles(
-  facts: ComparisonFacts,
-  counted: Counted,
-  { kind, label = (name) => name, afterFailover, now, advice }: FileKind,
-): Finding {
-  return compareWithEach(facts, (own, other) => {
-    if (own.version === 0 && kind !== 'plugins')
-      throw new NotApplicable("the active node has not read xCAT's tables yet");
-    if (!areComparable(own, other)) return { severity: 'skipped', evidence: `${other.node} has not compared them yet` };
-    const here = own.digests[other.key]?.[kind] ?? {};
-    const there = other.digests[own.key]?.[kind] ?? {};
-    const { node, situation } = clusterOrSkip(facts);
-    const activeLacks = (name: string) =>
-      (situation.activeNode === node && !(name in here)) || (situation.activeNode === other.node && !(name in there));
-    const names = differing(here, there).filter((name) => counted === 'all' || !activeLacks(name));
-    const texts = names.map((name) => {
-      if (!(name in here)) return `${label(name)} is missing on ${node}`;
-      return `${label(name)} ${name in there ? 'differs' : 'is missing'} on ${other.node}`;
-    });
-    if (texts.length === 0) return ok(`${Object.keys(here).length} compared with ${other.node}`);
-    const more = texts.length > namedLimit ? [`and ${texts.length - namedLimit} more`] : [];
-    const effects = [
-      ...(names.some(activeLacks) ? [`while ${situation.activeNode} is active, ${now}`] : []),
-      ...(names.every(activeLacks) ? [] : [`after a failover, ${afterFailover}`]),
-    ];
-    return warning([...texts.slice(0, namedLimit), ...more].join(', '), `${effects.join('; ')}: ${advice}`);
-  });
-}
-
-function compareForwarding(facts: ComparisonFacts, counted: Counted): Finding {
-  return compareWithEach(facts, (own, other) => {
-    const { node, situation } = clusterOrSkip(facts);
-    const activeLacks = (name: string) => situation.activeNode === other.node && other.forwarding[name] === '0';
-    const texts = differing(own.forwarding, other.forwarding)
-      .filter((name) => counted === 'all' || !activeLacks(name))
-      .map((name) => `${name} is ${own.forwarding[name]} on ${node} and ${other.forwarding[name]} on ${other.node}`);
-    if (texts.length === 0) return ok(`the same on ${other.node}`);
-    const advice = 'compute nodes that route through the management node need it on every node';
-    return warning(texts.join(', '), `${advice}: set it alike in /etc/sysctl.d, then run sysctl --system`);
+/** Why other nodes that report cannot be compared with this one. */
+export function obstacleFindings(hasKey: boolean, others: readonly Peer[]): Finding[] {
+  return others.flatMap((peer) => {
+    const { node } = peer;
+    if (!('obstacle' in peer)) return [];
+    const reasons = {
+      'other-release': [`${node} runs another release of xcatha`, 'install the same release on all nodes'],
+      'other-key': [hasKey ? `${node} has another key, or none` : 'this node has no key for the reports', keyAdvice],
+      damaged: [`the report of ${node} is incomplete`, `see journalctl -u xcatha-compare on ${node}`],
+    } as const;
+    const [why, remedy] = reasons[peer.obstacle];
+    return { severity: 'unknown', evidence: `the hosts are not compared: ${why}`, remedy };
   });
 }
 
 /** Adds the age of the other node's report to each finding. A stale report is no proof that the nodes agree. */
-function compareWithEach(facts: ComparisonFacts, compare: (own: Report, other: NodeReport) => Finding): Finding {
+function compareWithEach(
+  facts: ComparisonFacts,
+  { id, judge, weight }: HostComparison,
+  isForTakeover: boolean,
+): DetailedFinding {
+  if ('why' in facts.comparison && facts.comparison.applies !== false)
+    throw new NotApplicable(`this node could not be listed, see ${reportingId}`);
   const { own, others } = valueOrSkip(facts.comparison);
-  if (others.length === 0)
-    throw new NotApplicable('no other node has reported: it is offline, or not set up by this release');
-  const findings = others.map((other): Finding => {
-    const finding = compare(own, other);
-    const age = Math.max(0, facts.now.getTime() / 1000 - other.at);
+  const { node, situation } = clusterOrSkip(facts);
+  const peers = others.filter((peer) => 'listing' in peer);
+  if (!own || peers.length === 0) {
+    const alone = id === 'nodes-jobs' ? ownJobFindings(facts) : [];
+    if (alone.length > 0) return mergeFindings(...alone);
+    throw new NotApplicable(
+      others.length > 0
+        ? `not compared, see ${reportingId}`
+        : 'no other node has reported: it is offline, or not set up',
+    );
+  }
+  const findings = peers.map((peer): DetailedFinding => {
+    const finding = judge(
+      pairOf({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode, isForTakeover),
+    );
+    const age = Math.max(0, facts.now.getTime() / 1000 - peer.at);
     const evidence = `${finding.evidence} (its report is ${ageText(age)} old)`;
     if (age < staleSeconds || finding.severity === 'warning') return { ...finding, evidence };
-    return { severity: 'unknown', evidence, remedy: `run xcatha-setup check on ${other.node}` };
+    return {
+      severity: weight === 'note' ? 'skipped' : 'unknown',
+      evidence,
+      remedy: `run xcatha-setup check on ${peer.node}`,
+    };
   });
-  return mergeFindings(...findings);
+  // A verdict has to fit into a node attribute.
+  const details = isForTakeover ? [] : findings.flatMap((one) => one.details ?? []);
+  return { ...mergeFindings(...findings), ...(details.length > 0 && { details }) };
 }
 
-function differing(here: Values, there: Values): string[] {
-  return Object.keys({ ...here, ...there })
-    .filter((name) => here[name] !== there[name])
-    .sort();
+function ownJobFindings(facts: ComparisonFacts): Finding[] {
+  const { jobs = [], ignored = [] } = valueIfKnown(facts.comparison)?.own ?? {};
+  const isIgnored = matcher(ignored);
+  return unguardedFindings(jobs.filter(({ file }) => !isIgnored(file)));
 }

@@ -1,25 +1,37 @@
+import { randomUUID } from 'node:crypto';
 import { jsonValue } from '../../host/files/json';
 import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { isTriggerActive } from '../../host/programs/units';
-import type { Deadline } from '../../ocf/deadline';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { type Answers, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
+import { virtualAddressesOf } from '../../site/facts/settings';
 import { type Facts, factWrappers, type SiteQuestions } from '../../site/site';
-import { compareTimer, type Demand, refreshReport } from './refresh';
-import { areComparable, type NodeReport, type Report, readReports } from './report';
-import { readScope, type Scope } from './scope';
+import { type Row, readTable } from '../../xcat/client';
+import { comparisons, findingsOf } from './comparisons';
+import type { Listing } from './listing';
+import { pairOf } from './pair';
+import { compareTimer, currentKey, type Demand, refreshReport } from './refresh';
+import { earlierReporters, readHeads, readListing, type Unreadable } from './report';
+import { readScope, scopeTables, type TableScope } from './scope';
 
 /** A node whose timer runs confirms its report more often than this, in seconds. */
 export const staleSeconds = 1200;
-/** Two periods of xcatha-compare.timer. */
-const answerMs = 60_000;
+/** Nearly two periods of xcatha-compare.timer. */
+const answerMs = 55_000;
+const readAgainMs = 5000;
+
+/** The last report of another node. */
+export type Peer =
+  | { readonly node: string; readonly at: number; readonly listing: Listing }
+  | { readonly node: string; readonly obstacle: Unreadable | 'damaged' };
 
 export interface Comparison {
-  /** This node's report, as of now. */
-  readonly own: Report;
-  /** The last reports of the other nodes. */
-  readonly others: readonly NodeReport[];
+  /** This node's listing, as of now. Undefined if it has no key. */
+  readonly own: Listing | undefined;
+  readonly others: readonly Peer[];
   readonly timerRuns: boolean;
 }
 
@@ -27,58 +39,98 @@ export type ComparisonFacts = Facts & Answers<ReturnType<typeof comparisonQuesti
 
 export function comparisonQuestions(site: SiteQuestions, deadline: Deadline) {
   const { ofSetup, ofXcat } = factWrappers(site);
-  const scope = ofXcat(async (_, directory) =>
-    directory !== undefined && (await site.role()) === 'active'
-      ? readScope(valueOrSkip(await site.tables()), directory, deadline)
-      : undefined,
-  );
+  const tables = ofXcat(async (_, directory) => {
+    const settings = await site.settings();
+    if (!settings || directory === undefined || (await site.role()) !== 'active') return undefined;
+    const rows: Record<string, readonly Row[]> = { ...valueOrSkip(await site.tables()) };
+    for (const table of scopeTables) rows[table] ??= await readTable(table, deadline);
+    const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
+    return readScope(rows, { directory, virtual }, deadline);
+  });
   return {
     /** What the nodes report of the files and settings that stay on each. */
-    comparison: ofSetup(async () =>
-      freshComparison(valueIfKnown(await site.cluster()), valueIfKnown(await scope()), deadline),
-    ),
+    comparison: ofSetup(async () => {
+      if ((await site.role()) === 'plain') throw new NotApplicable('this node is not set up');
+      return freshComparison(valueIfKnown(await site.cluster()), valueIfKnown(await tables()));
+    }),
   };
 }
 
-/** Refreshes this node's report. Where another node has yet to answer it, as after a change of a synclist, waits for that node's timer. */
-async function freshComparison(
-  cluster: Cluster | undefined,
-  scope: Scope | undefined,
-  deadline: Deadline,
-): Promise<Comparison> {
+/**
+ * Lists this node now. Before a difference is reported, the other node is asked for a new listing, because the administrator may have just
+ * changed both. That wait has its own time limit.
+ */
+async function freshComparison(cluster: Cluster | undefined, tables: TableScope | undefined): Promise<Comparison> {
   if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
-  const timerRuns = await isTriggerActive(compareTimer, deadline);
-  const patience = deadline.reserving(10_000).within(answerMs);
-  let own = await ownReport({ scope }, deadline);
-  for (;;) {
-    const others = await otherReports(cluster, deadline);
-    const awaited = others.filter((other) => !areComparable(own, other) && Date.now() / 1000 - other.at < staleSeconds);
-    if (awaited.length === 0 || patience.passed()) return { own, others, timerRuns };
-    await patience.sleep(1000);
-    if (awaited.some(({ key, version }) => version > own.version || !(key in own.digests)))
-      own = await ownReport({ scope }, deadline);
-  }
+  const limit = () => Deadline.in(30_000);
+  const timerRuns = await isTriggerActive(compareTimer, limit());
+  const compare = async (): Promise<Comparison> => ({
+    own: await ownListing({ isFromCheck: true, tables }, Deadline.in(answerMs)),
+    others: await readPeers(cluster, currentKey(), limit()),
+    timerRuns,
+  });
+  const first = await compare();
+  const awaited = first.others.filter((peer) => isWorthAsking(cluster, first.own, peer)).map(({ node }) => node);
+  if (awaited.length === 0) return first;
+  const demand = randomUUID().slice(0, 8);
+  await setAttribute(nodeAttributes.listingDemand, demand);
+  const haveAnswered = async () => {
+    const heads = await readHeads(currentKey(), limit());
+    return awaited
+      .map((node) => heads.get(node))
+      .every((head) => typeof head !== 'object' || head.demands.includes(demand));
+  };
+  await waitUntil(haveAnswered, Deadline.in(answerMs), 1000);
+  return compare();
 }
 
-/** Like freshComparison, for the timer: measures only what is due, and does not wait for other nodes. */
-export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<Comparison> {
-  const own = await refreshReport(undefined, deadline);
-  if (!own) throw new NotApplicable('this node is not set up');
-  return { own, others: await otherReports(cluster, deadline), timerRuns: true };
-}
-
-async function otherReports(cluster: Cluster, deadline: Deadline): Promise<NodeReport[]> {
-  return (await readReports(deadline)).filter(
-    ({ node }) => node !== cluster.node && cluster.clusterNodes.includes(node),
+function isWorthAsking({ node, situation }: Cluster, own: Listing | undefined, peer: Peer): boolean {
+  if ('obstacle' in peer) return peer.obstacle === 'damaged';
+  if (!own || Date.now() / 1000 - peer.at >= staleSeconds) return false;
+  const pair = pairOf({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode);
+  return findingsOf(comparisons, pair).some(
+    ({ severity, isPending }) => isPending || severity === 'warning' || severity === 'unknown',
   );
 }
 
-/** Makes the report in a child process, because a synclist source may be on hung storage. */
-async function ownReport(demand: Demand, deadline: Deadline): Promise<Report> {
+/** Like freshComparison, for the readiness test. The active node has listed itself before it answered. */
+export async function publishedComparison(cluster: Cluster, deadline: Deadline): Promise<Comparison> {
+  const own = await refreshReport({}, deadline);
+  return { own, others: await readPeers(cluster, currentKey(), deadline), timerRuns: true };
+}
+
+/** The reports of the other nodes. */
+export async function readPeers(
+  { node: own, clusterNodes }: Pick<Cluster, 'node' | 'clusterNodes'>,
+  key: Buffer | undefined,
+  deadline: Deadline,
+): Promise<Peer[]> {
+  const isOther = (node: string) => node !== own && clusterNodes.includes(node);
+  let peers: Peer[] = [];
+  const areWhole = async () => {
+    peers = [];
+    for (const [node, head] of [...(await readHeads(key, deadline))].filter(([name]) => isOther(name))) {
+      if (typeof head === 'string') {
+        peers.push({ node, obstacle: head });
+        continue;
+      }
+      const listing = key && (await readListing(node, head, key, deadline));
+      peers.push(listing ? { node, at: head.at, listing } : { node, obstacle: 'damaged' });
+    }
+    return peers.every((peer) => !('obstacle' in peer) || peer.obstacle !== 'damaged');
+  };
+  await waitUntil(areWhole, deadline.within(readAgainMs), 1000);
+  const earlier = (await earlierReporters(deadline)).filter(isOther);
+  return [
+    ...peers.filter(({ node }) => !earlier.includes(node)),
+    ...earlier.map((node): Peer => ({ node, obstacle: 'other-release' })),
+  ];
+}
+
+/** Measures in a child process, because a file may be on hung storage. */
+async function ownListing(demand: Demand, deadline: Deadline): Promise<Listing | undefined> {
   const [program = '', ...args] = selfCommand(['compare', '--now']);
   const result = await run(program, args, { input: JSON.stringify(demand), deadline });
   if (result.code !== 0) throw new Error(`the local files could not be read: ${failureCause(result)}`);
-  const report = jsonValue(result.stdout) as Report | undefined;
-  if (!report) throw new NotApplicable('this node is not set up');
-  return report;
+  return (jsonValue(result.stdout) as Listing | null) ?? undefined;
 }

@@ -1,50 +1,218 @@
-import { join } from 'node:path';
-import { fingerprint } from '../../host/files/fingerprint';
-import { namesIn, readLocalFile } from '../../host/files/local-file';
+import { uptimeSeconds } from '../../host/clock';
+import { exportFiles, exportsDirectory, type NfsExport, parseExports } from '../../host/exports';
+import { type Fingerprint, Fingerprinter, type Fingerprints, type KnownDigests } from '../../host/files/fingerprint';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import { sortedUnique } from '../../host/lists';
+import { addressOf, readRoutes } from '../../host/network/routes';
+import { installedPackages, packageDatabases } from '../../host/packages';
+import { processStartTime } from '../../host/programs/processes';
+import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
-import { flushHookFile } from '../../services/xcatd/flush-hook';
+import { attempt, messageOf } from '../../ocf/failure';
+import { ntp } from '../../services/ntp/service';
+import { isFromMakentp, timeConfigFiles } from '../../services/ntp/time-config';
+import { followingPaths } from '../../site/facts/unshared-paths';
 import { homeDirectories } from '../../xcat/files/users';
-import type { Scope } from './scope';
+import { versionFile, versionIn } from '../../xcat/layout';
+import { type Derived, derive, Inputs } from './inputs';
+import { findJobs, type Job } from './jobs';
+import type { Listing } from './listing';
+import {
+  belongsToOneHost,
+  ignoredPatterns,
+  ignoreFile,
+  matcher,
+  otherPlaces,
+  serviceConfiguration,
+  withoutLayout,
+  xcatRoot,
+} from './places';
+import { namedPaths, type Scope } from './scope';
 
-/** Values by name. What a node does not have is left out. */
-export type Values = Readonly<Record<string, string>>;
+const fileLimit = 60_000;
+export const routeLimit = 5000;
+const readingMs = 15_000;
+/** The root file system of the discovery image, whose absolute links do not mean the host's files. */
+const genesisRoot = `${xcatRoot}/share/xcat/netboot/genesis`;
+/** How long a new chronyd may take to synchronise, in seconds. */
+const synchronisingSeconds = 600;
 
-/** Digests of a node's local files. */
-export interface Digests {
-  /** By source, as the synclist has it. */
-  readonly synclists: Values;
-  /** By file. */
-  readonly plugins: Values;
-  /** By user. */
-  readonly credentials: Values;
+/** What one measurement keeps for the next, so that it reads only the files that have changed. */
+export interface Memory {
+  readonly digests?: KnownDigests;
+  readonly settings?: Derived<Settings>;
+  readonly jobs?: Derived<Job[]>;
+  readonly packages?: Derived<Fingerprints>;
 }
 
-/** Where xcatd loads plugins, table definitions and monitoring plugins from. */
-const pluginDirectories = ['plugin', 'schema', 'monitoring'].map((kind) => `/opt/xcat/lib/perl/xCAT_${kind}`);
+interface Settings extends Pick<Listing, 'ignored' | 'xcatVersion'> {
+  /** The configuration of the time service, if makentp wrote it. */
+  readonly fromMakentp: readonly string[];
+  readonly exports: readonly NfsExport[];
+}
 
-/** Computes this node's digests. Some are of secrets, so only root may see them. */
-export async function measure({ sources, users, following }: Scope, deadline: Deadline): Promise<Digests> {
-  const plugins = pluginDirectories
-    .flatMap((directory) => namesIn(directory).map((name) => join(directory, name)))
-    .filter((file) => file.endsWith('.pm') && file !== flushHookFile);
-  const homes = await homeDirectories(users, deadline);
-  const credentialsOf = (user: string) => {
-    const files = ['client-cred.pem', 'ca.pem'].map((name) => `${homes.get(user)}/.xcat/${name}`);
-    return files.map((file) => fingerprint(file, following) ?? '').join('');
+export interface Measurement {
+  readonly listing: Listing;
+  /** Undefined if it is as it was. */
+  readonly memory: Memory | undefined;
+}
+
+/** Lists this host, and changes nothing. @throws Failure as runOk; system errors. */
+export async function measure(
+  given: Pick<Listing, 'isActive' | 'scope'>,
+  key: Buffer,
+  former: Memory,
+  deadline: Deadline,
+): Promise<Measurement> {
+  const unsafe = mayHang(given.scope);
+  const settings = await derive(former.settings, unsafe, readSettings);
+  const { ignored, xcatVersion, fromMakentp } = settings.value;
+  // A time configuration follows only if makentp wrote it.
+  const carried = followingPaths().filter((path) => !Object.values(timeConfigFiles).includes(path));
+  const own = sortedUnique([...given.scope.shared, ...carried]);
+  const scope = given.isActive ? { ...given.scope, following: [...own, ...fromMakentp] } : given.scope;
+  const skipped = [...new Set([...scope.following, ...own, ...unsafe])];
+  const packages = await derive(former.packages, [], (inputs) => listPackages(inputs, deadline)).catch(messageOf);
+  const reading = deadline.reserving(5000).within(readingMs);
+  const printer = new Fingerprinter(key, former.digests ?? {}, { files: fileLimit, reading, skipped });
+  const search = { shared: scope.shared, digestOf: (name: string, text: string) => printer.digestOf(name, text) };
+  const jobs = await derive(former.jobs, unsafe, (inputs) => findJobs({ ...search, inputs }), scope.shared.join());
+  const files = await listFiles(printer, scope, matcher([...skipped, ...ignored]), deadline);
+  const routes = await readRoutes(deadline);
+  const listing: Listing = {
+    ...{ isActive: given.isActive, scope, ignored, xcatVersion, jobs: jobs.value },
+    sections: {
+      ...files,
+      other: {
+        ...files.other,
+        files: { ...files.other.files, ...ownExports(printer, settings.value.exports, skipped) },
+      },
+      packages: typeof packages === 'string' ? { files: {}, gap: packages } : packages.value,
+    },
+    forwarding: forwarding(),
+    routes: routes.length > routeLimit ? undefined : routes,
+    servesTime: await servesTime(scope.tables?.networks ?? [], deadline),
   };
+  const derived = { settings, jobs, ...(typeof packages !== 'string' && { packages }) };
+  const isSame =
+    !printer.hasRead && Object.entries(derived).every(([name, one]) => one === former[name as keyof Memory]);
+  return { listing, memory: isSame ? undefined : { digests: printer.digests, ...derived } };
+}
+
+/** The shared storage and all network storage. Their files belong to neither host, and reading them may block. */
+function mayHang({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): string[] {
+  const remote = readMounts().filter((mount) => isNetworkMount(mount) || mount.type === 'autofs');
+  return [...(directory === undefined ? [] : [directory]), ...shared, ...remote.map(({ mountPoint }) => mountPoint)];
+}
+
+/** The jobs of a host that is not compared with another one. Never throws. */
+export function ownJobs({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): Job[] {
+  const inputs = new Inputs(mayHang({ directory, shared }));
+  const isIgnored = matcher(readSettings(inputs).ignored);
+  return findJobs({ inputs, shared, digestOf: () => '' }).filter(({ file }) => !isIgnored(file));
+}
+
+function readSettings(inputs: Inputs): Settings {
+  const timeFiles = Object.values(timeConfigFiles);
+  inputs.watch(exportsDirectory);
+  const exportTexts = (attempt(exportFiles) ?? []).map((file) => inputs.text(file));
   return {
-    synclists: valuesOf(sources, (source) => fingerprint(source, following)),
-    plugins: valuesOf(plugins.sort(), (file) => fingerprint(file, following)),
-    credentials: valuesOf([...homes.keys()], credentialsOf),
+    ignored: ignoredPatterns(inputs.text(ignoreFile) ?? ''),
+    xcatVersion: versionIn(inputs.text(versionFile) ?? ''),
+    fromMakentp: timeFiles.filter((path) => isFromMakentp(inputs.text(path) ?? '')),
+    exports: exportTexts.flatMap((text) => parseExports(text ?? '')),
   };
+}
+
+/** The sections that a site can make large come last, so that a limit leaves the others whole. */
+async function listFiles(
+  printer: Fingerprinter,
+  scope: Scope,
+  isLeftOut: (path: string) => boolean,
+  deadline: Deadline,
+) {
+  const { tables } = scope;
+  const isOwn = (path: string) => isLeftOut(path) || belongsToOneHost(path);
+  const isOfService = matcher(serviceConfiguration);
+  const homes = await homeDirectories(tables?.users ?? [], deadline);
+  return {
+    services: printer.list({ patterns: serviceConfiguration, isLeftOut: isOwn, essence: withoutLayout }),
+    credentials: listCredentials(printer, homes, isLeftOut),
+    xcat: printer.list({ patterns: [xcatRoot], isLeftOut: isOwn, keepsLink: (path) => isBelow(path, [genesisRoot]) }),
+    other: printer.list({
+      patterns: otherPlaces,
+      isLeftOut: (path) => isOwn(path) || isOfService(path),
+      keepsLink: () => true,
+    }),
+    synclists: printer.list({ patterns: tables?.sources ?? [], isLeftOut }),
+    named: printer.list({ patterns: namedPaths(scope), isLeftOut }),
+  };
+}
+
+/** One entry for each user, whose home may be elsewhere on another host. */
+function listCredentials(
+  printer: Fingerprinter,
+  homes: ReadonlyMap<string, string>,
+  isLeftOut: (path: string) => boolean,
+): Fingerprints {
+  const files: Record<string, Fingerprint> = {};
+  let gap: string | undefined;
+  let isBehind: true | undefined;
+  for (const [user, home] of homes) {
+    const patterns = ['client-cred.pem', 'ca.pem'].map((name) => `${home}/.xcat/${name}`);
+    const listed = printer.list({ patterns, isLeftOut });
+    const found = Object.values(listed.files);
+    gap ??= listed.gap;
+    isBehind ??= listed.isBehind;
+    if (found.length > 0 && listed.gap === undefined && !listed.isBehind)
+      files[`~${user}/.xcat`] = [found.map(([digest]) => digest).join(), Math.max(...found.map(([, time]) => time))];
+  }
+  return { files, gap, isBehind };
+}
+
+/** The lines of shared paths follow the management node, so the files of exportfs are compared by path. */
+function ownExports(
+  printer: Fingerprinter,
+  all: readonly NfsExport[],
+  following: readonly string[],
+): Fingerprints['files'] {
+  const own = all.filter(({ path }) => !isBelow(path, following));
+  return Object.fromEntries(
+    own.map(({ path }) => {
+      const digest = printer.digestOf(path, JSON.stringify(own.filter((one) => one.path === path)));
+      return [`the NFS export of ${path}`, [digest, 0]];
+    }),
+  );
+}
+
+/** A package's version stands for its digest. */
+async function listPackages(inputs: Inputs, deadline: Deadline): Promise<Fingerprints> {
+  for (const path of packageDatabases) inputs.watch(path);
+  const versions = [...(await installedPackages(deadline))];
+  return { files: Object.fromEntries(versions.map(([name, version]) => [name, [version, 0]])) };
 }
 
 /** The kernel's settings for routing packets of other hosts. */
-export function forwarding(): Values {
+function forwarding(): Listing['forwarding'] {
   const settings = ['net.ipv4.ip_forward', 'net.ipv6.conf.all.forwarding'];
-  return valuesOf(settings, (name) => readLocalFile(`/proc/sys/${name.replaceAll('.', '/')}`)?.trim() ?? '0');
+  return Object.fromEntries(
+    settings.map((name) => [name, readLocalFile(`/proc/sys/${name.replaceAll('.', '/')}`)?.trim() ?? '0']),
+  );
 }
 
-export function valuesOf(names: readonly string[], valueFor: (name: string) => string | undefined): Values {
-  return Object.fromEntries(names.map((name) => [name, valueFor(name)]).filter(([, value]) => value));
+/** Clients ignore a server that is not synchronised, unless it has `local stratum`, with which chronyd reports that it is. */
+async function servesTime(networks: readonly string[], deadline: Deadline): Promise<Listing['servesTime']> {
+  const [unit = ''] = ntp.units();
+  const [pid] = unit.startsWith('chrony') ? unitProcesses(unit) : [];
+  if (pid === undefined) return undefined;
+  const questions = ['tracking', ...networks.map((network) => `accheck ${addressOf(network)}`)];
+  const { stdout } = await run('chronyc', ['-n', '-m', ...questions], { deadline, timeoutMs: 5000 });
+  const leap = /^Leap status\s*: (.*)$/m.exec(stdout)?.[1];
+  const answers = stdout.match(/Access (allowed|denied)/g) ?? [];
+  if (leap === undefined || answers.length !== networks.length) return undefined;
+  const hasTime = leap !== 'Not synchronised' || uptimeSeconds() - (processStartTime(pid) ?? 0) < synchronisingSeconds;
+  return Object.fromEntries(networks.map((network, at) => [network, hasTime && answers[at] === 'Access allowed']));
 }

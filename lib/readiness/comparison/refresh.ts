@@ -1,124 +1,267 @@
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { uptimeSeconds } from '../../host/clock';
-import { replaceFile } from '../../host/files/atomic-file';
-import { jsonValue, withFields } from '../../host/files/json';
-import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
 import { withLockOrTimeout } from '../../host/lock';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
+import { bootId } from '../../host/run-state';
+import { notAttached } from '../../host/storage/attachment';
 import { Deadline } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
+import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
 import { running } from '../../services/running';
-import { attachedSet } from '../../xcat/attached';
-import { readTable } from '../../xcat/client';
-import { xcatdUnit } from '../../xcat/layout';
+import { Journal, journalFile } from '../../site/journal';
+import { virtualAddressesHere } from '../../vip/state';
+import { attachedSet, currentAttachments, sharedStorageAnswers } from '../../xcat/attached';
+import { type Row, readTable } from '../../xcat/client';
+import { readFileTables } from '../../xcat/files/table-files';
+import { attachmentsOf, databaseEngines, servedPaths, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { isListed } from '../../xcat/records/listings';
 import { isSetUp } from '../../xcat/records/local-set';
+import { recallState, saveState, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
-import { forwarding, measure } from './measure';
+import { clusterKey, sharedDataKey } from './key';
+import { isBehind, type Listing, type OwnCopy } from './listing';
+import { type Memory, measure } from './measure';
+import { forgetOwnCopy, searchOwnCopy } from './own-copy';
+import { matcher } from './places';
 import {
-  confirmReport,
-  fittedScope,
-  type KeyPair,
-  keyedDigests,
-  newKeyPair,
-  publishReport,
-  type Report,
-  readReports,
+  type Head,
+  idOf,
+  publishHead,
+  publishLackOfKey,
+  publishListing,
+  readHeads,
+  readListing,
+  withdrawPages,
   withdrawReport,
 } from './report';
-import { emptyScope, readScope, type Scope } from './scope';
+import { namedOnHost, readScope, type Scope, scopeTables, type TableScope } from './scope';
 
 /** Runs `refreshReport` and the readiness test on every node that is set up, so that no monitor has to. */
 export const compareTimer = 'xcatha-compare.timer';
 
-export const stateDirectory = '/run/xcatha-compare';
-const stateFile = join(stateDirectory, 'state.json');
 const limitMs = 50_000;
-/** How often the timer reads xCAT's tables, and confirms a report that has not changed, in seconds. */
-const scopeSeconds = 600;
-const confirmSeconds = 300;
-/** The timer pauses this many times as long as the last measurement took, so that large sources cost 1% of a core. */
-const pauseFactor = 100;
+/** How often the timer reads `scopeTables` and all tables, and confirms a listing that has not changed, in seconds. */
+const periodSeconds = { scope: 600, allTables: 3600, confirm: 300 };
+/** The timer pauses for this many times the processor time of its last measurement, which so costs 0.5% of a core. */
+const pauseFactor = 200;
+/** How long one run searches the node's own copy of the shared paths. */
+const sliceMs = { timer: 150, check: 3000 };
 
 /** What a node keeps between runs. Times are in seconds after boot. */
 interface State {
-  readonly keys: KeyPair;
+  readonly scope: Scope;
   readonly scopeDue: number;
+  readonly allTablesDue: number;
   readonly measurementDue: number;
+  /** These two are those of the last listing. */
+  readonly ignored: readonly string[];
+  readonly ownCopy?: OwnCopy | undefined;
 }
 
-/** A request from `check` to measure everything now. On the active node, `check` has read the scope itself. */
+/** A request to measure now. On the active node, `check` has read the tables itself. */
 export interface Demand {
-  readonly scope?: Scope | undefined;
+  readonly isFromCheck?: boolean;
+  readonly tables?: TableScope | undefined;
 }
 
 /**
- * Publishes this node's report if it has changed, and returns it; undefined on a node that is not set up. It blocks where a source is on
- * dead storage. @throws Failure as runOk; system errors.
+ * Measures this host if that is due or demanded, publishes what has changed, and returns the listing. Undefined if nothing was measured, as
+ * without a key. @throws Failure as runOk; system errors.
  */
-export async function refreshReport(demand?: Demand, latest = Deadline.in(limitMs)): Promise<Report | undefined> {
+export async function refreshReport(demand?: Demand, latest = Deadline.in(limitMs)): Promise<Listing | undefined> {
   if (!isSetUp()) return undefined;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const deadline = latest.within(limitMs);
-  return withLockOrTimeout(join(stateDirectory, 'lock'), deadline.within(limitMs / 3), () => refresh(demand, deadline));
+  return withLockOrTimeout(join(stateDirectory, 'lock'), deadline.within(limitMs / 2), () => refresh(demand, deadline));
 }
 
-async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<Report> {
-  const state = readState();
-  const reports = await readReports(deadline);
-  const published = reports.find(({ key }) => key === state.keys.public);
-  const peerKeys = reports.filter((report) => report !== published).map(({ key }) => key);
-  const [newest = { scope: emptyScope, version: 0 }] = reports.toSorted((one, other) => other.version - one.version);
-  const isScopeDue = !demand && (newest.version === 0 || uptimeSeconds() >= state.scopeDue);
-  const read = isScopeDue ? await currentScope(deadline) : demand?.scope;
-  const scope = read ? fittedScope(read) : newest.scope;
-  const version = newest.version + (isDeepStrictEqual(scope, newest.scope) ? 0 : 1);
-  const isAnswered = published?.version === version && peerKeys.every((key) => key in published.digests);
-  if (isAnswered && !demand && !isScopeDue && uptimeSeconds() < state.measurementDue) return published;
-
-  const began = uptimeSeconds();
-  const own = await measure(scope, deadline);
-  const now = uptimeSeconds();
-  const next: State = {
-    keys: state.keys,
-    scopeDue: isScopeDue || demand?.scope ? now + scopeSeconds : state.scopeDue,
-    measurementDue: now + Math.min((now - began) * pauseFactor, confirmSeconds),
-  };
-  await replaceFile(stateFile, JSON.stringify(next), 0o600);
-  const digests = Object.fromEntries(peerKeys.map((key) => [key, keyedDigests(own, state.keys, key)]));
-  const content = { key: state.keys.public, scope, version, forwarding: forwarding(), digests };
-  const report: Report = { ...content, at: Math.floor(Date.now() / 1000) };
-  if (!published || !isDeepStrictEqual({ ...published, ...content }, published)) await publishReport(report, deadline);
-  else if (Math.abs(report.at - published.at) >= confirmSeconds) await confirmReport(report.at, deadline);
-  return report;
+/** The key of this node's report, once `refreshReport` has run. */
+export function currentKey(): Buffer | undefined {
+  const saved = recallState<string>('key');
+  return clusterKey() ?? (saved ? Buffer.from(saved, 'base64') : undefined);
 }
 
-function readState(): State {
-  const fields = { keys: 'object', scopeDue: 'number', measurementDue: 'number' } as const;
-  const saved = withFields<State>(jsonValue(readLocalFile(stateFile)), fields);
-  return saved ?? { keys: newKeyPair(), scopeDue: 0, measurementDue: 0 };
+async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<Listing | undefined> {
+  const { key, heads } = await keyAndHeads(deadline);
+  const published = [...heads.values()].find(({ boot }) => boot === bootId());
+  if (!key) return publishLackOfKey(deadline).then(() => undefined);
+  const demands = [...(await readAttribute(nodeAttributes.listingDemand, deadline)).values()].sort();
+  const former = recallState<State>('comparison') ?? firstState();
+  const isActive = isServing();
+  const others = new Map([...heads].filter(([, head]) => head !== published));
+  const state = isActive
+    ? await withOwnScope(former, demand, deadline)
+    : { ...former, scope: (await adoptedScope(former.scope, others, key, deadline)) ?? former.scope };
+  const slice = deadline.within(sliceMs[demand?.isFromCheck ? 'check' : 'timer']);
+  const search = (ignored: readonly string[]) =>
+    searchOwnCopy({ since: watchedPaths(state.scope), isIgnored: matcher(ignored), slice }, deadline);
+  const searched = await search(former.ignored);
+  const isCurrent =
+    published?.isActive === isActive &&
+    published.scopeId === idOf(state.scope, key) &&
+    demands.every((one) => published.demands.includes(one)) &&
+    JSON.stringify([state.scopeDue, state.allTablesDue, searched]) ===
+      JSON.stringify([former.scopeDue, former.allTablesDue, former.ownCopy]);
+  if (isCurrent && !demand && uptimeSeconds() < state.measurementDue) return undefined;
+
+  const began = process.cpuUsage();
+  const measured = await listHost({ isActive, scope: state.scope }, key, deadline);
+  const { ignored, scope } = measured;
+  const ownCopy = ignored.join() === former.ignored.join() ? searched : await search(ignored);
+  const listing = { ...measured, ownCopy };
+  const head = { id: idOf(listing, key), scopeId: idOf(listing.scope, key), isActive, demands };
+  await publish(listing, head, published && { ...published, node: nodeOf(published, heads) }, key, deadline);
+  const { user, system } = process.cpuUsage(began);
+  const pause = isBehind(listing) ? 0 : Math.min(((user + system) / 1e6) * pauseFactor, periodSeconds.confirm);
+  await saveState('comparison', {
+    ...state,
+    ...{ scope, ignored, ownCopy },
+    measurementDue: uptimeSeconds() + pause,
+  } satisfies State);
+  return listing;
 }
 
-/** Undefined on a passive node, and while xcatd or the storage does not answer: the last scope stays in force. */
-async function currentScope(deadline: Deadline): Promise<Scope | undefined> {
-  const directory = attachedSet()?.directory;
-  const isServing = running.all().some(({ hostsRestored }) => hostsRestored) && unitProcesses(xcatdUnit).length > 0;
-  if (directory === undefined || !isServing) return undefined;
-  const limit = deadline.within(limitMs / 2);
-  try {
-    const read = (table: string) => readTable(table, limit);
-    const tables = { site: await read('site'), osimage: await read('osimage'), policy: await read('policy') };
-    return await readScope(tables, directory, limit);
-  } catch {
-    return undefined;
+/** A key from the shared data is kept, and read again only if it does not fit a head. */
+async function keyAndHeads(deadline: Deadline): Promise<{ key: Buffer | undefined; heads: Map<string, Head> }> {
+  let key = currentKey();
+  let heads = await readHeads(key, deadline);
+  if (!clusterKey() && (!key || [...heads.values()].includes('other-key'))) {
+    const directory = attachedSet()?.directory ?? Journal.read()?.options.directory;
+    key = (directory === undefined ? undefined : await sharedDataKey(directory, deadline)) ?? key;
+    if (key) await saveState('key', key.toString('base64'));
+    heads = await readHeads(key, deadline);
   }
+  return {
+    key,
+    heads: new Map([...heads].flatMap(([node, head]) => (typeof head === 'string' ? [] : [[node, head]]))),
+  };
+}
+
+function nodeOf(head: Head, heads: ReadonlyMap<string, Head>): string {
+  return [...heads].find(([, one]) => one === head)?.[0] ?? '';
+}
+
+function firstState(): State {
+  const { database = 'sqlite', directory } = attempt(() => Journal.read())?.options ?? {};
+  const shared = standardPaths(database);
+  const scope = { directory, shared, following: shared, setUpAt: 0 };
+  return { scope, scopeDue: 0, allTablesDue: 0, measurementDue: 0, ignored: [] };
+}
+
+function isServing(): boolean {
+  const hasStarted = running.all().some(({ hostsRestored }) => hostsRestored) && unitProcesses(xcatdUnit).length > 0;
+  return hasStarted && attachedSet() !== undefined;
+}
+
+function lastSetUp(): number {
+  return statSync(journalFile, { throwIfNoEntry: false })?.mtimeMs ?? Date.now();
+}
+
+/** While xcatd or the storage does not answer, the last results from the tables stay in force. */
+async function withOwnScope(state: State, demand: Demand | undefined, deadline: Deadline): Promise<State> {
+  const given = demand?.tables;
+  const now = uptimeSeconds();
+  const { scope } = state;
+  const limit = deadline.within(limitMs / 2);
+  const isDue = given !== undefined || !scope.tables || now >= state.scopeDue;
+  const tables = given ?? (isDue ? await ifReadable((directory) => tableScope(directory, limit)) : undefined);
+  // A node that has just become active has the former one's result. Nobody is to wait for these tables.
+  const allTablesDue = state.allTablesDue || (scope.namedElsewhere ? now + periodSeconds.allTables : 0);
+  const areAllDue = !isDue && !demand && now >= allTablesDue;
+  const readAll = async (directory: string) => {
+    const all = await readFileTables(async (table) => (/^(os|linux)image$/.test(table) ? [] : readTable(table, limit)));
+    return namedOnHost(all, directory).filter((path) => !scope.tables?.named.includes(path));
+  };
+  return {
+    ...state,
+    scope: {
+      directory: attachedSet()?.directory,
+      shared: currentAttachments().map(({ path }) => path),
+      following: scope.following,
+      setUpAt: Math.max(scope.setUpAt, lastSetUp()),
+      tables: tables ?? scope.tables,
+      namedElsewhere: (areAllDue ? await ifReadable(readAll) : undefined) ?? scope.namedElsewhere,
+    },
+    scopeDue: isDue ? now + periodSeconds.scope : state.scopeDue,
+    allTablesDue: areAllDue ? now + periodSeconds.allTables : allTablesDue,
+  };
+}
+
+async function ifReadable<T>(read: (directory: string) => Promise<T>): Promise<T | undefined> {
+  const directory = attachedSet()?.directory;
+  return directory !== undefined && (await sharedStorageAnswers()) ? read(directory).catch(() => undefined) : undefined;
+}
+
+async function tableScope(directory: string, deadline: Deadline): Promise<TableScope> {
+  const rows: Record<string, Row[]> = {};
+  for (const table of scopeTables) rows[table] = await readTable(table, deadline);
+  return readScope(rows, { directory, virtual: virtualAddressesHere().map(({ ip }) => ip) }, deadline);
+}
+
+/** The active node's scope, if it is new. A node that has just booted takes any node's. */
+async function adoptedScope(
+  own: Scope,
+  others: ReadonlyMap<string, Head>,
+  key: Buffer,
+  deadline: Deadline,
+): Promise<Scope | undefined> {
+  const [node, head] = [...others].find(([, { isActive }]) => isActive) ?? (own.tables ? [] : ([...others][0] ?? []));
+  if (node === undefined || !head || head.scopeId === idOf(own, key)) return undefined;
+  return (await readListing(node, head, key, deadline))?.scope;
+}
+
+async function listHost(given: Pick<Listing, 'isActive' | 'scope'>, key: Buffer, deadline: Deadline): Promise<Listing> {
+  // Digests are worthless under another key.
+  const keyId = idOf({}, key);
+  const saved = recallState<Memory & { readonly keyId: string }>('digests');
+  const { listing, memory } = await measure(given, key, saved?.keyId === keyId ? saved : {}, deadline);
+  if (memory) await saveState('digests', { ...memory, keyId });
+  return listing;
+}
+
+/** The shared paths whose files could be brought over: not xCAT's tables and keys, nor logs, which a passive node has of its own. */
+function watchedPaths({ shared, setUpAt }: Scope): Record<string, number> {
+  const journal = attempt(() => Journal.read());
+  if (!journal || journal.unfinished) return {};
+  const standard = databaseEngines.flatMap((engine) => standardPaths(engine));
+  const shares = shared.filter((path) => !standard.includes(path) && !isBelow(path, ['/var/log']));
+  const here = lastSetUp();
+  // The set-up collects what is written to a path that it still has a listing of. A crash leaves links to the shared data.
+  const paths = [...servedPaths, ...shares].filter((path) => !isListed(path));
+  const own = notAttached(attachmentsOf(journal.options.directory, paths));
+  return Object.fromEntries(own.map(({ path }) => [path, shares.includes(path) ? Math.max(here, setUpAt) : here]));
+}
+
+async function publish(
+  listing: Listing,
+  head: Pick<Head, 'id' | 'scopeId' | 'isActive' | 'demands'>,
+  published: (Head & { readonly node: string }) | undefined,
+  key: Buffer,
+  deadline: Deadline,
+): Promise<void> {
+  const at = Math.floor(Date.now() / 1000);
+  const isSame = published?.id === head.id;
+  if (isSame && published.demands.join() === head.demands.join() && Math.abs(at - published.at) < periodSeconds.confirm)
+    return;
+  // A run that was killed may have replaced some of the pages.
+  const isWhole = isSame && (await readListing(published.node, published, key, deadline)) !== undefined;
+  const pages = isWhole ? published.pages : await publishListing(listing, head.id, key, deadline);
+  await publishHead({ ...head, boot: bootId(), at, pages }, key, deadline);
+  await withdrawPages(pages, published?.pages ?? 0, deadline);
 }
 
 /** Ends the comparison on a node that leaves the pair. Throws system errors. */
 export async function stopComparing(deadline: Deadline): Promise<void> {
   await stopTrigger(compareTimer, deadline);
+  const [own] = [...(await readHeads(currentKey(), deadline)).values()].filter(
+    (head) => typeof head === 'object' && head.boot === bootId(),
+  );
   await withdrawReport(deadline);
+  await withdrawPages(0, typeof own === 'object' ? own.pages : 0, deadline);
+  forgetOwnCopy();
   await withdrawReadiness(deadline);
   rmSync(stateDirectory, { recursive: true, force: true });
 }

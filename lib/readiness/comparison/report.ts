@@ -1,129 +1,133 @@
-import { createECDH, createHash, createHmac } from 'node:crypto';
-import { anyText, fields, line, listOf, mapOf, number, optional, word } from '../../host/files/shape';
+import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
+import { deflateSync, inflateSync } from 'node:zlib';
 import type { Deadline } from '../../ocf/deadline';
-import { succeeds } from '../../ocf/failure';
-import { encodedRecord, publishRecord, readRecords } from '../../pacemaker/attribute-records';
-import { nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
-import { type Digests, type Values, valuesOf } from './measure';
-import type { Scope } from './scope';
+import { attempt, succeeds } from '../../ocf/failure';
+import { attributeOf, nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
+import type { Listing } from './listing';
 
-// Nodes exchange their reports in private node attributes, which are not secret. So each digest is keyed with a secret that two nodes derive
-// from each other's public keys.
+// A host's report is its listing, in as many private node attributes as that takes, and a short head. Every member of haclient can read and
+// write these attributes, so both parts are encrypted and authenticated.
 
-const curve = 'prime256v1';
-const digestLength = 8;
-/**
- * The room for the scope and its digests in an encoded report. Pacemaker answers a query with the reports of both nodes in one message of at
- * most 128 KiB, which it compresses to three quarters.
- */
-const scopeLength = 68_000;
+const format = 1;
+const cipher = 'aes-256-gcm';
+const [nonceBytes, tagBytes] = [12, 16];
+/** A program's argument, and Pacemaker's answer with the values of two nodes, hold 128 KiB. */
+const pageLength = 60_000;
+const pageLimit = 32;
 
-/** What a node tells the others about its local files and settings. */
-export interface Report {
-  /** When the node made it, or last confirmed it, in seconds since 1970. */
+export interface Head {
+  readonly format: number;
+  /** The host's boot id, by which it knows its own head. */
+  readonly boot: string;
+  /** When it last found its listing to be current, in seconds since 1970. */
   readonly at: number;
-  /** Its public key, new with each boot. */
-  readonly key: string;
-  readonly scope: Scope;
-  /** Counts the changes of the scope: all nodes adopt the one with the highest version. */
-  readonly version: number;
-  readonly forwarding: Values;
-  /** Keyed digests for each other node, by its public key. */
-  readonly digests: Readonly<Record<string, Digests>>;
+  /** The demands for a new listing that it has met. */
+  readonly demands: readonly string[];
+  /** A digest of the listing, and one of its scope. */
+  readonly id: string;
+  readonly scopeId: string;
+  readonly isActive: boolean;
+  readonly pages: number;
 }
 
-const values = mapOf(line);
+export type Unreadable = 'other-key' | 'other-release';
 
-/** User names are validated because they become arguments of getent. */
-const reportShape = fields<Report>({
-  at: number,
-  key: line,
-  scope: fields<Scope>({
-    sources: listOf(anyText),
-    omitted: optional(number),
-    users: listOf(word),
-    following: listOf(anyText),
-  }),
-  version: number,
-  forwarding: values,
-  digests: mapOf(fields({ synclists: values, plugins: values, credentials: values })),
-});
-
-export interface NodeReport extends Report {
-  readonly node: string;
+export function idOf(value: object, key: Buffer): string {
+  return createHmac('sha256', key).update(JSON.stringify(value)).digest('base64url').slice(0, 16);
 }
 
-export interface KeyPair {
-  readonly private: string;
-  readonly public: string;
+function seal(value: object, key: Buffer): string {
+  const nonce = randomBytes(nonceBytes);
+  const stream = createCipheriv(cipher, key, nonce);
+  const text = Buffer.concat([stream.update(deflateSync(JSON.stringify(value))), stream.final()]);
+  return Buffer.concat([nonce, stream.getAuthTag(), text]).toString('base64url');
 }
 
-export function newKeyPair(): KeyPair {
-  const ecdh = createECDH(curve);
-  ecdh.generateKeys();
-  return { private: ecdh.getPrivateKey('base64'), public: ecdh.getPublicKey('base64') };
+/** Undefined unless the text was sealed with this key, and is whole. */
+function unseal<T>(text: string, key: Buffer): T | undefined {
+  return attempt(() => {
+    const bytes = Buffer.from(text, 'base64url');
+    const stream = createDecipheriv(cipher, key, bytes.subarray(0, nonceBytes), { authTagLength: tagBytes });
+    stream.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes));
+    const packed = Buffer.concat([stream.update(bytes.subarray(nonceBytes + tagBytes)), stream.final()]);
+    return JSON.parse(inflateSync(packed).toString()) as T;
+  });
 }
 
-/**
- * Keys the digests with the secret shared with the owner of `peerKey`. Equal files give equal digests on both nodes, and others learn
- * nothing from them.
- */
-export function keyedDigests(digests: Digests, own: KeyPair, peerKey: string): Digests {
-  const ecdh = createECDH(curve);
-  ecdh.setPrivateKey(own.private, 'base64');
-  const secret = ecdh.computeSecret(peerKey, 'base64');
-  const keyed = (values: Values) =>
-    valuesOf(Object.keys(values), (name) =>
-      createHmac('sha256', secret).update(`${name}\0${values[name]}`).digest('base64url').slice(0, digestLength),
-    );
-  return {
-    synclists: keyed(digests.synclists),
-    plugins: keyed(digests.plugins),
-    credentials: keyed(digests.credentials),
-  };
+/** The heads of all nodes that have one, this node's included; none where Pacemaker does not run. */
+export async function readHeads(key: Buffer | undefined, deadline: Deadline): Promise<Map<string, Head | Unreadable>> {
+  const texts = await readAttribute(nodeAttributes.listingHead, deadline);
+  return new Map(
+    [...texts].map(([node, text]) => {
+      const head = key && unseal<Head>(text, key);
+      return [node, head === undefined ? 'other-key' : head.format === format ? head : 'other-release'];
+    }),
+  );
 }
 
-/** Returns the scope with as many of its sources as fit into a report. */
-export function fittedScope(scope: Scope): Scope {
-  const sample = (source: string) => createHash('sha256').update(source).digest('base64url').slice(0, digestLength);
-  let { sources } = scope;
-  for (;;) {
-    const { length } = encodedRecord({ ...scope, sources, digests: valuesOf(sources, sample) });
-    if (length <= scopeLength || sources.length === 0) break;
-    sources = sources.slice(0, Math.floor((sources.length * scopeLength) / length));
+/** Undefined if the pages do not fit the head, as while the node replaces them. */
+export async function readListing(
+  node: string,
+  head: Head,
+  key: Buffer,
+  deadline: Deadline,
+): Promise<Listing | undefined> {
+  let text = '';
+  for (let page = 0; page < head.pages; page++)
+    text += await attributeOf(node, nodeAttributes.listingPage(page), deadline);
+  const sealed = unseal<{ readonly id: string; readonly listing: Listing }>(text, key);
+  return sealed?.id === head.id ? sealed.listing : undefined;
+}
+
+/** Replaces this node's pages, and returns their number. @throws Failure as runOk. */
+export async function publishListing(listing: Listing, id: string, key: Buffer, deadline: Deadline): Promise<number> {
+  const text = seal({ id, listing }, key);
+  const pages = Math.ceil(text.length / pageLength);
+  if (pages > pageLimit) return publishListing(withoutLargestSection(listing), id, key, deadline);
+  for (let page = 0; page < pages; page++) {
+    const value = text.slice(page * pageLength, (page + 1) * pageLength);
+    await setAttribute(nodeAttributes.listingPage(page), value, { deadline });
   }
-  return sources === scope.sources ? scope : { ...scope, sources, omitted: scope.sources.length - sources.length };
+  return pages;
 }
 
-/** Whether two reports can be compared. */
-export function areComparable(own: Report, other: Report): boolean {
-  return own.version === other.version && other.key in own.digests && own.key in other.digests;
-}
-
-/** The reports of all nodes that have one, this node's included; none where Pacemaker does not run. */
-export async function readReports(deadline: Deadline): Promise<NodeReport[]> {
-  const [reports, times] = await Promise.all([
-    readRecords(nodeAttributes.comparison, reportShape, deadline),
-    readAttribute(nodeAttributes.comparisonTime, deadline),
-  ]);
-  return [...reports].map(([node, report]) => ({
-    ...report,
-    node,
-    at: Math.max(report.at, Number(times.get(node)) || 0),
-  }));
+function withoutLargestSection(listing: Listing): Listing {
+  const sizes = Object.entries(listing.sections).map(([name, { files }]) => [name, Object.keys(files).length] as const);
+  const [name = '', size = 0] = sizes.sort((one, other) => other[1] - one[1])[0] ?? [];
+  const limit = `the limit of ${(pageLimit * pageLength) / 1000} kB`;
+  if (size === 0) throw new Error(`this host's listing exceeds ${limit}`);
+  const gap = `the names of ${size} files exceed ${limit}`;
+  return { ...listing, sections: { ...listing.sections, [name]: { files: {}, gap } } };
 }
 
 /** @throws Failure as runOk. */
-export function publishReport(report: Report, deadline: Deadline): Promise<void> {
-  return publishRecord(nodeAttributes.comparison, report, deadline);
+export function publishHead(head: Omit<Head, 'format'>, key: Buffer, deadline: Deadline): Promise<void> {
+  return replaceHead(seal({ ...head, format }, key), deadline);
 }
 
-/** Confirms that this node's report was still valid at time `at`, in seconds since 1970. @throws Failure as runOk. */
-export function confirmReport(at: number, deadline: Deadline): Promise<void> {
-  return setAttribute(nodeAttributes.comparisonTime, String(at), { deadline });
+/** Tells the other nodes that this one has no key. @throws Failure as runOk. */
+export function publishLackOfKey(deadline: Deadline): Promise<void> {
+  return replaceHead('no-key', deadline);
+}
+
+/** The report that an earlier release has left on this node would go stale, and its digests allow guessing. */
+async function replaceHead(value: string, deadline: Deadline): Promise<void> {
+  await setAttribute(nodeAttributes.listingHead, value, { deadline });
+  await setAttribute(nodeAttributes.comparison, noValue, { deadline });
+}
+
+/** Frees the pages from `first` up to `end`. Never throws. */
+export async function withdrawPages(first: number, end: number, deadline: Deadline): Promise<void> {
+  for (let page = first; page < end; page++)
+    await succeeds(setAttribute(nodeAttributes.listingPage(page), noValue, { deadline }));
+}
+
+/** The nodes that report as releases up to 0.4.0 did. */
+export async function earlierReporters(deadline: Deadline): Promise<string[]> {
+  return [...(await readAttribute(nodeAttributes.comparison, deadline)).keys()];
 }
 
 /** For a node that leaves the pair. Never throws. */
 export async function withdrawReport(deadline: Deadline): Promise<void> {
-  await succeeds(setAttribute(nodeAttributes.comparison, noValue, { deadline }));
+  await succeeds(replaceHead(noValue, deadline));
 }

@@ -1,30 +1,55 @@
 import { join } from 'node:path';
-import { isBelow } from '../../host/files/paths';
+import { isBelow, outermostPaths } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
+import { familyOf, prefixLength } from '../../host/network/ip-address';
+import { addressOf, contains } from '../../host/network/routes';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { followingPaths } from '../../site/facts/unshared-paths';
+import { followingPaths, hostFiles } from '../../site/facts/unshared-paths';
+import { currentAttachments } from '../../xcat/attached';
 import { synclistSources } from '../../xcat/files/synclist';
+import { siteValues } from '../../xcat/files/table-files';
 import { policyUsers } from '../../xcat/files/users';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 
-/** What xCAT's tables add to the comparison. Only the active node can find that out; it tells the others in its report. */
+/** What only the active node can find out. The others take it from its listing, and keep it while no node is active. */
 export interface Scope {
-  /** Synclists and their sources, with wildcards. */
-  readonly sources: readonly string[];
-  /** How many more sources there are, which do not fit into a report. */
-  readonly omitted?: number | undefined;
-  /** The names in the policy table that may be users other than root. */
-  readonly users: readonly string[];
-  /** Paths that follow the management node, and so differ on a passive node. */
+  readonly directory: string | undefined;
+  readonly shared: readonly string[];
+  /** Those, and the other paths that follow the management node. They differ on a passive node. */
   readonly following: readonly string[];
+  /** When xcatha-setup last ran on an active node, and may have shared a further path; in ms since 1970. */
+  readonly setUpAt: number;
+  /** Undefined until the tables have been read. */
+  readonly tables?: TableScope | undefined;
+  /** What the other tables name on the host's own disks. */
+  readonly namedElsewhere?: readonly string[] | undefined;
 }
 
-export const emptyScope: Scope = { sources: [], users: [], following: [] };
+/** What `scopeTables` add to the comparison. */
+export interface TableScope {
+  /** Synclists and their sources, with wildcards. */
+  readonly sources: readonly string[];
+  /** The other files and directories that they name on the host's own disks. */
+  readonly named: readonly string[];
+  /** The names in the policy table that may be users other than root. */
+  readonly users: readonly string[];
+  /** As ADDRESS/PREFIX. */
+  readonly networks: readonly string[];
+  /** Those that a virtual address is in, and which a takeover therefore connects. */
+  readonly connected: readonly string[];
+}
 
-/** Finds the scope on the active node, from the rows of three tables. @throws Failure `storage-*`. */
-export async function readScope(tables: TableRows, directory: string, deadline: Deadline): Promise<Scope> {
-  const installdir = enabledRows(tables, 'site').find(({ key }) => key === 'installdir')?.value || '/install';
+/** The tables that are read often. The others that name files have a row for each node, or are seldom used. */
+export const scopeTables = ['site', 'osimage', 'linuximage', 'policy', 'networks', 'routes'];
+
+/** Finds the scope on the active node, from `scopeTables`. @throws Failure `storage-*`; system errors. */
+export async function readScope(
+  tables: TableRows,
+  { directory, virtual }: { readonly directory: string; readonly virtual: readonly string[] },
+  deadline: Deadline,
+): Promise<TableScope> {
+  const installdir = siteValues(tables).installdir || '/install';
   const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
   const texts = new Map<string, string>();
   const sources: string[] = [];
@@ -34,8 +59,38 @@ export async function readScope(tables: TableRows, directory: string, deadline: 
     sources.push(path, ...synclistSources(text, environment));
   }
   const following = followingPaths();
-  const local = sources.filter((path) => !isBelow(path, following));
-  return { sources: sortedUnique(local), users: sortedUnique(policyUsers(tables)), following };
+  const networks = networksIn(tables);
+  return {
+    sources: sortedUnique(sources.filter((path) => !isBelow(path, following))),
+    named: namedOnHost(Object.fromEntries(scopeTables.map((table) => [table, tables[table] ?? []])), directory),
+    users: sortedUnique(policyUsers(tables)),
+    networks,
+    connected: networks.filter((network) => virtual.some((ip) => contains(network, ip))),
+  };
+}
+
+/** Throws system errors. */
+export function namedOnHost(tables: TableRows, directory: string): string[] {
+  const shared = { directory, paths: currentAttachments().map(({ path }) => path), isAttached: true };
+  return hostFiles(tables, shared)
+    .named.map(({ path }) => path)
+    .sort();
+}
+
+/** All that the tables name, other than synclists. */
+export function namedPaths({ tables, namedElsewhere = [] }: Scope): string[] {
+  return outermostPaths([...(tables?.named ?? []), ...namedElsewhere]).sort();
+}
+
+/** The networks of the nodes, and the destinations of the routes that makeroutes gives the management node. */
+export function networksIn(tables: TableRows): string[] {
+  const own = (siteValues(tables).mnroutenames ?? '').split(',').map((name) => name.trim());
+  const routes = enabledRows(tables, 'routes').filter(({ routename = '' }) => own.includes(routename));
+  const networks = [...enabledRows(tables, 'networks'), ...routes].flatMap(({ net = '', mask = '' }) => {
+    const prefix = prefixLength(net.split('/')[1] ?? mask.replace(/^\//, ''));
+    return familyOf(addressOf(net)) && prefix && !net.startsWith('fe80:') ? `${addressOf(net)}/${prefix}` : [];
+  });
+  return sortedUnique(networks);
 }
 
 /** The synclists of the enabled images, each with the variables of its image. */

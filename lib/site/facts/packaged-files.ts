@@ -27,8 +27,7 @@ export async function packagedFileFacts(
   deadline: Deadline,
   family = thisDistribution().family,
 ): Promise<PackagedFileFacts> {
-  const all = [...debFiles(xcatPackages), ...(family === 'debian' ? [] : await rpmFiles(xcatPackages, deadline))];
-  const files = all.filter(({ path }) => isBelow(path, servedPaths));
+  const files = await xcatPackageFiles(deadline, family);
   if (files.length === 0) throw new NotApplicable(`no xCAT package has files in ${servedPaths.join(' or ')}`);
 
   /** The first word of the line that a program prints for each file, by path. It prints none for a missing file. */
@@ -48,4 +47,13 @@ export async function packagedFileFacts(
   const stale = older.filter(({ path, digest }) => digests.get(path) !== digest);
   const added = files.filter((file) => !modified.has(file.path) && stale.some((one) => one.package === file.package));
   return { family, total: files.length, outdated: [...stale, ...added] };
+}
+
+/** The files that this node's xCAT packages have in /install and /tftpboot. @throws Failure as runOk; system errors. */
+export async function xcatPackageFiles(
+  deadline: Deadline,
+  family = thisDistribution().family,
+): Promise<PackagedFile[]> {
+  const all = [...debFiles(xcatPackages), ...(family === 'debian' ? [] : await rpmFiles(xcatPackages, deadline))];
+  return all.filter(({ path }) => isBelow(path, servedPaths));
 }

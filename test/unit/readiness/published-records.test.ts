@@ -2,7 +2,6 @@ import { chmodSync } from 'node:fs';
 import { deflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { readReports } from '../../../lib/readiness/comparison/report';
 import { readinessQuestions } from '../../../lib/readiness/facts';
 import { readVerdicts } from '../../../lib/readiness/messages';
 import { type Needs, readNeeds } from '../../../lib/readiness/needs';
@@ -55,12 +54,8 @@ test('ldd is not run on a program that another user could have placed', async (t
   t.strictSame(node.changes(), ['ldd /bin/true']);
 });
 
-test('published reports and verdicts with an invalid field are ignored', async (t) => {
+test('published verdicts with an invalid field are ignored', async (t) => {
   const publish = publisher(t);
-  const scope = { sources: ['/etc/motd'], users: ['alice'], following: [] };
-  const report = { at: 1, key: 'k', scope, version: 1, forwarding: {}, digests: {} };
-  t.equal((await readReports(publish(report))).length, 1);
-  t.strictSame(await readReports(publish({ ...report, scope: { ...scope, users: ['--service=x'] } })), []);
   const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], reasons: [], remarks: [], blocked: [] };
   t.equal((await readVerdicts(publish(verdict))).size, 1);
   t.equal((await readVerdicts(publish({ ...verdict, reasons: [null] }))).size, 0);

@@ -93,14 +93,33 @@ test("DRBD's fence-peer handler is examined on the node that would need it", asy
 });
 
 test('files and settings that only the active node lacks do not affect readiness', async (t) => {
-  const active = { node: 'mn2', forwarding: { 'net.ipv4.ip_forward': '0' } };
-  const lacking = { synclists: {}, plugins: {}, credentials: {} };
+  const active = {
+    node: 'mn2',
+    forwarding: { 'net.ipv4.ip_forward': '0' },
+    routes: [],
+    servesTime: { '10.88.0.0/24': false },
+  };
+  const lacking = { synclists: {}, xcat: {}, credentials: {} };
   t.same((await tested({ comparison: comparison(active, lacking) })).reasons, []);
-  const mixed = { synclists: { '/etc/passwd': 'x' }, credentials: { bob: 'd' } };
+  const mixed = { synclists: { '/etc/passwd': 'x' }, credentials: { '~bob/.xcat': 'd' } };
   t.same((await tested({ comparison: comparison(active, mixed) })).reasons, [
     'nodes-synclists: /etc/passwd differs on mn2 (its report is 60 s old)',
     'nodes-credentials: ~bob/.xcat is missing on mn1 (its report is 60 s old)',
   ]);
+});
+
+test('a service configuration counts in both directions, and notes, jobs and an earlier release do not count', async (t) => {
+  const withReport = async (report: TestFacts['comparison']) => (await tested({ comparison: report })).reasons;
+  t.match(await withReport(comparison({ node: 'mn2' }, { services: {} })), [
+    /^nodes-files: .*rsyslog.conf is missing on mn2/,
+  ]);
+  const jobs = [{ file: 'a.timer', place: 'a.timer', id: 'a', digest: 'b', isForXcat: true }];
+  t.same(await withReport(comparison({ node: 'mn2', jobs }, { other: {}, packages: {} })), []);
+  const unread = (obstacle) => withReport({ known: { ...comparison().known, others: [{ node: 'mn2', obstacle }] } });
+  t.same(await unread('other-release'), []);
+  t.same(await unread('other-key'), []);
+  t.same(await unread('damaged'), ['nodes-reporting: the hosts are not compared: the report of mn2 is incomplete']);
+  t.same(await withReport({ why: 'the disk fails' }), ['nodes-reporting: a test failed: the disk fails']);
 });
 
 test('each fault gives one reason', async (t) => {

@@ -1,43 +1,136 @@
 import { test } from 'tap';
-import type { CheckFacts } from '../../../../lib/check/inspect';
-import { localStateChecks } from '../../../../lib/readiness/comparison/checks';
-import { comparison } from '../../check/reports';
+import { type CheckFacts, exitCodeOf } from '../../../../lib/check/inspect';
+import { describeResults } from '../../../../lib/cli/check';
+import { comparisonRemarks } from '../../../../lib/readiness/comparison/checks';
+import { comparison, listing } from '../../check/reports';
 import { checked, goodFacts } from '../../check/samples';
 
-async function synclists(reports: CheckFacts['comparison']): Promise<string> {
-  const found = checked(await goodFacts({ comparison: reports })).find(({ id }) => id === 'nodes-synclists');
-  return `${found?.state}: ${found?.evidence}`;
+// This node is mn2, and it is active.
+
+const results = async (reports: CheckFacts['comparison']) => checked(await goodFacts({ comparison: reports }));
+
+async function result(id: string, reports: CheckFacts['comparison']) {
+  return (await results(reports)).find((one) => one.id === id);
 }
+
+async function alarms(reports: CheckFacts['comparison']): Promise<string[]> {
+  const found = (await results(reports)).filter(({ state }) => !['ok', 'skipped'].includes(state));
+  return found.map(({ id, state, evidence }) => `${id} ${state}: ${evidence.replace(/ \(its report.*/, '')}`);
+}
+
+const withSection = (section: string, value: object) => ({ sections: { ...listing().sections, [section]: value } });
 
 test('a verdict gives the age of the report, and an old report does not count as agreement', async (t) => {
   const at = Date.parse('2026-11-24') / 1000;
+  const synclists = (reports) => result('nodes-synclists', reports).then((one) => `${one?.state}: ${one?.evidence}`);
   t.equal(await synclists(comparison()), 'ok: 1 compared with mn1 (its report is 60 s old)');
   t.equal(await synclists(comparison({ at })), 'unknown: 1 compared with mn1 (its report is 24 h old)');
   t.match(await synclists(comparison({ at }, { synclists: {} })), /^warning: .* 24 h old/);
 });
 
-test('a report for other synclists or an earlier boot gives no verdict', async (t) => {
-  t.match(await synclists(comparison({ version: 0 }, { synclists: {} })), /^skipped: mn1 has not compared them yet/);
-  t.match(await synclists(comparison({ digests: {} })), /^skipped: mn1 has not compared them yet/);
-  t.match(await synclists({ known: { ...comparison().known, others: [] } }), /^skipped: no other node has reported/);
+test('what was not compared is neither equal nor missing', async (t) => {
+  const { scope } = listing();
+  const earlier = { ...scope, tables: { ...scope.tables, sources: [] } };
+  t.match(await result('nodes-synclists', comparison({ scope: earlier }, { synclists: {} })), {
+    state: 'skipped',
+    evidence: 'not all files were compared: mn1 has not yet listed what the tables name now',
+  });
+  const behind = comparison(withSection('services', { files: {}, isBehind: true }));
+  t.match(await result('nodes-files', behind), { state: 'skipped', evidence: 'mn1 is still reading its files' });
+  t.same(comparisonRemarks(behind.known, 'mn1'), ['not all files have been compared yet']);
+  t.same(await alarms(comparison(withSection('services', { files: {}, gap: 'the limit is reached' }))), [
+    'nodes-files unknown: not all files were compared: on mn1, the limit is reached',
+  ]);
+  t.match(await alarms(comparison({ routes: undefined })), [/^nodes-routes unknown: mn1 has more than the limit/]);
+  t.match(await result('nodes-files', { known: { ...comparison().known, others: [] } }), { state: 'skipped' });
 });
 
-test('sources that do not fit into a report are a warning', async (t) => {
-  const { known } = comparison();
-  const own = { ...known.own, scope: { ...known.own.scope, omitted: 7 } };
-  const results = checked(await goodFacts({ comparison: { known: { ...known, own } } }));
-  t.match(
-    results.find(({ id }) => id === 'nodes-reporting'),
-    { state: 'warning', evidence: /^7 sources of the synclists, those after \/etc\/passwd, are not compared/ },
-  );
+test('a report that cannot be read is named once', async (t) => {
+  const unread = (obstacle) => ({ known: { ...comparison().known, others: [{ node: 'mn1', obstacle }] } });
+  t.same(await alarms(unread('other-release')), [
+    'nodes-reporting unknown: the hosts are not compared: mn1 runs another release of xcatha',
+  ]);
+  t.match(comparisonRemarks(unread('other-release').known, 'mn1'), [/not compared: mn1 runs another release/]);
+  t.same(comparisonRemarks(comparison().known, 'mn1'), []);
+  t.match(await result('nodes-reporting', { known: { ...unread('other-key').known, own: undefined } }), {
+    state: 'unknown',
+    advice: /corosync-keygen/,
+  });
+  t.same(await alarms({ why: 'the disk fails' }), ['nodes-reporting unknown: the disk fails']);
+});
+
+test("different versions of xCAT are named once, and the services' files are still compared", async (t) => {
+  const xcat = { '/opt/xcat/lib/perl/xCAT/Version.pm': 'new', '/opt/xcat/sbin/xcatd': 'new' };
+  t.same(await alarms(comparison({ xcatVersion: '2.19.0' }, { xcat, services: {} })), [
+    'nodes-files warning: xCAT is none on mn2 and 2.19.0 on mn1, so /opt/xcat is not compared; /etc/rsyslog.conf is missing on mn1',
+  ]);
 });
 
 test('the advice distinguishes a file missing on the active node from one missing after a failover', async (t) => {
-  const remedy = async (credentials: Record<string, string>) => {
-    const facts = await goodFacts({ comparison: comparison({}, { credentials }) });
-    return localStateChecks.find(({ id }) => id === 'nodes-credentials')?.judge(facts).remedy;
-  };
-  t.match(await remedy({ alice: 'c', bob: 'd' }), /^while mn2 is active, [^;]*: give the user/);
-  t.match(await remedy({}), /^after a failover, xcatd may refuse that user: give the user/);
-  t.match(await remedy({ bob: 'd' }), /^while mn2 is active, .*; after a failover, /);
+  const advice = async (credentials) => (await result('nodes-credentials', comparison({}, { credentials })))?.advice;
+  const bob = { '~bob/.xcat': 'd' };
+  t.match(await advice({ '~alice/.xcat': 'c', ...bob }), /^while mn2 is active, [^;]*: give the user/);
+  t.match(
+    await advice({}),
+    /^after a failover, xcatd may refuse that user: .* on mn2: rsync -ac ~alice\/.xcat\/ mn1:~alice/,
+  );
+  t.match(await advice(bob), /^while mn2 is active, .*; after a failover, /);
+});
+
+test('a warning says which host changed the file last, and how to copy it', async (t) => {
+  const changedAt = (time: number) =>
+    result(
+      'nodes-files',
+      comparison(withSection('services', { files: { '/etc/rsyslog.conf': ['x', time, "/srv/it's"] } })),
+    );
+  t.match(await changedAt(-1), {
+    evidence: '/etc/rsyslog.conf differs on mn1 (changed last on mn2)',
+    advice:
+      /differently: on mn2: rsync -acR --no-implied-dirs \/etc\/rsyslog.conf mn1:\/; if the difference is intended/,
+  });
+  t.match(await changedAt(1), {
+    evidence: '(changed last on mn1)',
+    advice: `to keep the version of mn2, on mn2: rsync -acR --no-implied-dirs /etc/rsyslog.conf mn1:/; to keep the version of mn1, on mn1: rsync -acR --no-implied-dirs /etc/rsyslog.conf '/srv/it'\\''s' mn2:/`,
+  });
+});
+
+test('a difference that either host lists as intended is not reported, and no other is excused', async (t) => {
+  const differing = (ignored: string[]) => alarms(comparison({ ignored, routes: [] }, { services: {} }));
+  t.same(await differing(['/etc/rsyslog.*', '10.99.0.0/16']), []);
+  t.equal((await differing(['/etc/rsyslog', '/etc/rsyslogXconf', '/*.conf', '10.99.0.0/1'])).length, 2);
+});
+
+test('the note is short, complete with --all, and no part of the exit code', async (t) => {
+  const other = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`/etc/slurm/${at}.conf`, 'x']));
+  const found = await results(
+    comparison({}, { other: { ...other, '/etc/motd': 'x' }, packages: { bash: '5.1', nmap: '7' } }),
+  );
+  t.equal(exitCodeOf(found.map(({ state }) => state)), 0);
+  const short = describeResults(found, { colour: false }, 'found');
+  t.match(
+    short,
+    'files only on mn1: /etc/slurm/ (40 files); files that differ: /etc/motd; packages only on mn1: nmap; packages in other versions: bash',
+  );
+  t.notMatch(short, '39.conf');
+  t.match(
+    describeResults(found, { colour: false }, 'all'),
+    /39\.conf is missing on mn2\n[\s\S]*bash: 5\.2 on mn2, 5\.1 on mn1\n/,
+  );
+});
+
+test('routes count by where they lead, not by their form', async (t) => {
+  const routed = (...routes) => result('nodes-routes', comparison({ routes }));
+  t.match(await routed({ to: '10.0.0.0/8', via: '10.88.0.250' }, { to: '0.0.0.0/0', via: '10.1.1.1' }), {
+    state: 'ok',
+  });
+  t.match(await routed({ to: '0.0.0.0/0', via: '10.1.1.1' }, { to: '10.99.0.0/24', via: '10.88.0.250' }), {
+    evidence: 'has only the default route on mn1',
+    advice: 'on mn1: ip route replace 10.99.0.0/16 via 10.88.0.250',
+  });
+});
+
+test('no command is given that would replace the accounts of a host', async (t) => {
+  const { advice } = await result('nodes-synclists', comparison({}, { synclists: { '/etc/passwd': 'x' } }));
+  t.match(advice, 'add the missing accounts');
+  t.notMatch(advice, 'rsync');
 });

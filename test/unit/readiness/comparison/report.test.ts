@@ -1,38 +1,113 @@
-import { createHash } from 'node:crypto';
-import { test } from 'tap';
-import { encodedRecord } from '../../../../lib/pacemaker/attribute-records';
-import { fittedScope, keyedDigests, newKeyPair } from '../../../../lib/readiness/comparison/report';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { readPeers } from '../../../../lib/readiness/comparison/facts';
+import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
+import { currentKey, refreshReport } from '../../../../lib/readiness/comparison/refresh';
+import { publishHead, publishListing } from '../../../../lib/readiness/comparison/report';
+import { machine } from '../../agents/machine';
+import { listing } from '../../check/reports';
+import { attributeStore, key, minute, onHost } from './hosts';
 
-const digests = (shadow: string) => ({
-  synclists: { '/etc/shadow': shadow, '/tmp/guess': shadow },
-  plugins: {},
-  credentials: {},
-});
+const cluster = { node: 'mn2', clusterNodes: ['mn1', 'mn2'] };
+const authkey = { '/etc/corosync/authkey': 'of the cluster' };
+const setUp = {
+  '/var/lib/xcatha/set.json': '{"set":"a"}',
+  '/var/lib/xcatha/journal.json': JSON.stringify({
+    ...{ layout: 1, state: 'complete', entries: [], past: [] },
+    options: { directory: '/shared', database: 'sqlite' },
+  }),
+};
 
-test('two nodes get the same digests for the same files, and another key gives other digests', async (t) => {
-  const [mn1, mn2, reader] = [newKeyPair(), newKeyPair(), newKeyPair()];
-  const published = keyedDigests(digests('one'), mn1, mn2.public);
-  t.strictSame(keyedDigests(digests('one'), mn2, mn1.public), published);
-  t.notSame(keyedDigests(digests('two'), mn2, mn1.public), published);
-  for (const { public: key } of [mn1, mn2]) t.notSame(keyedDigests(digests('one'), reader, key), published);
-  t.not(
-    published.synclists['/tmp/guess'],
-    published.synclists['/etc/shadow'],
-    'a file with guessed content gets a different digest, so it reveals nothing',
+/** Publishes a listing as mn1, and returns the attributes. */
+async function published(t: Test, sent: ReturnType<typeof listing>) {
+  const { values, on } = attributeStore();
+  machine(t, { programs: { attrd_updater: on('mn1') } });
+  const pages = await publishListing(sent, 'id', key, minute());
+  await publishHead({ boot: 'b', at: 1, demands: [], id: 'id', scopeId: '', isActive: false, pages }, key, minute());
+  return values;
+}
+
+function withFiles(count: number, nameOf: (at: number) => string) {
+  const files = Array.from({ length: count }, (_, at) => [nameOf(at), randomBytes(6).toString('base64url')]);
+  return listing({}, { synclists: Object.fromEntries(files) });
+}
+
+test("50,000 files travel whole, in attributes below Pacemaker's limit", async (t) => {
+  const sent = withFiles(50_000, (at) => `/srv/sync/${at >> 6}/${randomBytes(4).toString('hex')}.conf`);
+  const values = await published(t, sent);
+  t.ok([...values.values()].every((byNode) => byNode.get('mn1').length <= 60_000));
+  t.equal(
+    JSON.stringify(await readPeers(cluster, key, minute())),
+    JSON.stringify([{ node: 'mn1', at: 1, listing: sent }]),
   );
 });
 
-test("a report stays below Pacemaker's limit, and counts the sources that it leaves out", async (t) => {
-  const nameOf = (at: number) => `/srv/keys/${createHash('sha1').update(String(at)).digest('hex')}`;
-  const scopeOf = (length: number) => ({
-    sources: Array.from({ length }, (_, at) => nameOf(at)).sort(),
-    users: [],
-    following: [],
+test('a listing that is too long says which files it leaves out', async (t) => {
+  await published(
+    t,
+    withFiles(10_000, () => `/${randomBytes(150).toString('hex')}`),
+  );
+  const [{ listing: received }] = await readPeers(cluster, key, minute());
+  t.same(received.sections.synclists, { files: {}, gap: 'the names of 10000 files exceed the limit of 1920 kB' });
+  t.same(received.sections.xcat, listing().sections.xcat);
+});
+
+test('without the key a report cannot be read, and a changed one is not believed', async (t) => {
+  const values = await published(t, listing());
+  t.same(await readPeers(cluster, Buffer.alloc(32, 2), minute()), [{ node: 'mn1', obstacle: 'other-key' }]);
+  const page = values.get('xcatha-listing-0');
+  page.set('mn1', page.get('mn1').slice(0, -4));
+  t.same(await readPeers(cluster, key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
+  await publishListing(listing(), 'a later id', key, minute());
+  t.same(await readPeers(cluster, key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
+});
+
+test("an earlier release's report is recognised, and this node withdraws its own", async (t) => {
+  const { values, on } = attributeStore();
+  values.set('xcatha-compare', new Map(Object.entries({ mn1: 'digests', mn2: 'digests' })));
+  machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn2'), ip: () => '[]' } });
+  await refreshReport();
+  t.equal(values.get('xcatha-compare').get('mn2'), '-');
+  t.same(await readPeers(cluster, currentKey(), minute()), [{ node: 'mn1', obstacle: 'other-release' }]);
+});
+
+test('the timer publishes only a change, and meets a demand at once', async (t) => {
+  const { values, on } = attributeStore();
+  machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn1'), ip: () => '[]' } });
+  const texts = () => ['xcatha-listing', 'xcatha-listing-0'].map((name) => values.get(name).get('mn1'));
+  await refreshReport();
+  const before = texts();
+  await refreshReport({});
+  t.same(texts(), before);
+  writeFileSync('/etc/motd', 'new');
+  values.set('xcatha-listing-demand', new Map([['mn2', 'now']]));
+  await refreshReport();
+  const [peer] = await readPeers(cluster, currentKey(), minute());
+  t.ok('/etc/motd' in peer.listing.sections.other.files);
+});
+
+/** The plan of mn2, after mn1 has reported. Both have `secret`. */
+async function planWith(t: Test, secret: object) {
+  const { on } = attributeStore();
+  const files = { ...setUp, ...secret, '/opt/xcat/a.tmpl': '', '/etc/motd': '' };
+  await onHost(t, 'mn1', { files, programs: { attrd_updater: on('mn1') } }, () => refreshReport());
+  return onHost(t, 'mn2', { files: secret, programs: { attrd_updater: on('mn2') } }, () =>
+    comparisonForPlan({ ...cluster, directory: '/shared', shared: ['/install'], isLater: true }),
+  );
+}
+
+test("the second host's plan has the differences, with corosync's key or with the shared data", async (t) => {
+  for (const secret of [authkey, { '/shared/etc/xcat/ca/private/ca-key.pem': 'of xCAT' }])
+    t.match(await planWith(t, secret), {
+      warnings: [/^\/opt\/xcat\/a\.tmpl is missing on mn2: .* on mn1: rsync/],
+      notes: [/^files only on mn1: \/etc\/motd/, /tables name is not compared yet/],
+    });
+});
+
+test('with neither, nothing is published, and the plan says how to get a key', async (t) => {
+  t.match(await planWith(t, {}), {
+    warnings: { length: 0 },
+    notes: [/^the hosts are not compared: .* corosync-keygen/],
   });
-  t.strictSame(fittedScope(scopeOf(500)), scopeOf(500));
-  const scope = fittedScope(scopeOf(4000));
-  t.equal(scope.sources.length + (scope.omitted ?? 0), 4000);
-  const synclists = Object.fromEntries(scope.sources.map((source) => [source, 'digest']));
-  const digests = keyedDigests({ synclists, plugins: {}, credentials: {} }, newKeyPair(), newKeyPair().public);
-  t.ok(encodedRecord({ scope, digests }).length < 80_000, 'two reports fit into one compressed reply');
 });

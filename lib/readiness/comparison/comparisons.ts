@@ -1,0 +1,71 @@
+import { NotApplicable } from '../../site/fact';
+import {
+  credentialFinding,
+  type DetailedFinding,
+  otherFileFinding,
+  pluginFinding,
+  synclistFinding,
+  takeoverFileFinding,
+} from './file-findings';
+import type { Pair } from './pair';
+import { forwardingFinding, jobFinding, ownCopyFinding, routeFinding, timeFinding } from './state-findings';
+
+/** One respect in which two hosts are compared. `judge` may throw NotApplicable. */
+export interface HostComparison {
+  readonly id: string;
+  readonly title: string;
+  readonly judge: (pair: Pair) => DetailedFinding;
+  /** `takeover`: a difference makes a passive node not ready. `note`: the result is no part of an exit code. */
+  readonly weight: 'takeover' | 'warning' | 'note';
+}
+
+const takeover = (id: string, title: string, judge: HostComparison['judge']): HostComparison => ({
+  id,
+  title,
+  judge,
+  weight: 'takeover',
+});
+
+export const comparisons: readonly HostComparison[] = [
+  takeover('nodes-synclists', 'the sources of the synclists are the same on all nodes', synclistFinding),
+  takeover('nodes-plugins', "xCAT's plugins are the same on all nodes", pluginFinding),
+  takeover('nodes-credentials', "xCAT's other users have the same credentials on all nodes", credentialFinding),
+  takeover(
+    'nodes-files',
+    "xCAT's files and the services' configuration are the same on all nodes",
+    takeoverFileFinding,
+  ),
+  takeover('nodes-forwarding', 'IP forwarding is set alike on all nodes', forwardingFinding),
+  takeover('nodes-routes', "all nodes reach xCAT's networks alike", routeFinding),
+  takeover('nodes-time', 'all nodes would give compute nodes the time', timeFinding),
+  {
+    id: 'nodes-jobs',
+    title: "xCAT's scheduled jobs run on the active node, whichever it is",
+    judge: jobFinding,
+    weight: 'warning',
+  },
+  {
+    id: 'nodes-own-copy',
+    title: "nothing has been written to a passive node's own copy of a shared path",
+    judge: ownCopyFinding,
+    weight: 'warning',
+  },
+  {
+    id: 'nodes-other-files',
+    title: 'the rest of /etc and the packages have been compared',
+    judge: otherFileFinding,
+    weight: 'note',
+  },
+];
+
+/** The findings of those comparisons that apply. */
+export function findingsOf(chosen: readonly HostComparison[], pair: Pair): DetailedFinding[] {
+  return chosen.flatMap(({ judge }) => {
+    try {
+      return judge(pair);
+    } catch (error) {
+      if (error instanceof NotApplicable) return [];
+      throw error;
+    }
+  });
+}

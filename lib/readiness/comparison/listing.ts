@@ -1,0 +1,51 @@
+import type { Fingerprints } from '../../host/files/fingerprint';
+import type { Route } from '../../host/network/routes';
+import type { Job } from './jobs';
+import type { Scope } from './scope';
+
+// Hosts with other releases read a listing: add fields, but change none. A new way to compute digests needs a new `format` in report.ts.
+
+/**
+ * `synclists`, `credentials` and `named` come from xCAT's tables. `xcat` is /opt/xcat, `services` the configuration of what answers at the
+ * virtual address, and `other` the rest of /etc.
+ */
+export type SectionName = 'synclists' | 'credentials' | 'named' | 'xcat' | 'services' | 'other' | 'packages';
+
+/** What has been written to a passive node's own copy of the shared paths. */
+export interface OwnCopy {
+  /** The first few files. */
+  readonly files: readonly string[];
+  readonly count: number;
+  /** Whether all directories have been searched since the boot. */
+  readonly isSearched: boolean;
+  /** What could not be searched or remembered, and why. */
+  readonly gap?: string | undefined;
+}
+
+/** What a host tells the others about itself. It holds secrets, and leaves the host only encrypted. */
+export interface Listing {
+  /** Whether the host runs the management node, and so decides the scope. */
+  readonly isActive: boolean;
+  readonly scope: Scope;
+  /** The patterns of the differences that the site intends. */
+  readonly ignored: readonly string[];
+  readonly xcatVersion?: string | undefined;
+  readonly sections: Readonly<Record<SectionName, Fingerprints>>;
+  readonly forwarding: Readonly<Record<string, string>>;
+  /** Undefined if there are more than the limit. */
+  readonly routes?: readonly Route[] | undefined;
+  /** By network of the scope, whether chronyd would give a node the time. Undefined if it does not run. */
+  readonly servesTime?: Readonly<Record<string, boolean>> | undefined;
+  readonly jobs: readonly Job[];
+  /** Undefined on the active node. */
+  readonly ownCopy?: OwnCopy | undefined;
+}
+
+export interface Host extends Listing {
+  readonly node: string;
+}
+
+/** Whether files are left for the host's next measurement to read. */
+export function isBehind({ sections }: Listing): boolean {
+  return Object.values(sections).some((section) => section.isBehind);
+}

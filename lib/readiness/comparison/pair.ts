@@ -1,0 +1,70 @@
+import type { Fingerprint, Fingerprints } from '../../host/files/fingerprint';
+import type { Host, SectionName } from './listing';
+import { ignoreFile, matcher } from './places';
+import type { Scope } from './scope';
+
+/** Two hosts that are compared. */
+export interface Pair {
+  readonly own: Host;
+  readonly other: Host;
+  readonly activeNode: string | undefined;
+  /** That of the active node. */
+  readonly scope: Scope;
+  /** Whether a name follows the management node, or one of the hosts lists it as intended. */
+  readonly isExempt: (name: string) => boolean;
+  /** The readiness test leaves out what only the active node lacks, because a takeover cures that. */
+  readonly isForTakeover: boolean;
+}
+
+export const ifIntended = `if the difference is intended, list it in ${ignoreFile}`;
+
+export function pairOf(own: Host, other: Host, activeNode: string | undefined, isForTakeover = false): Pair {
+  const { scope } = [own, other].find(({ isActive }) => isActive) ?? own;
+  const isExempt = matcher([...scope.following, ...own.ignored, ...other.ignored]);
+  return { own, other, activeNode, scope, isExempt, isForTakeover };
+}
+
+/** A name that one host lacks, or that differs. */
+export interface Difference {
+  readonly name: string;
+  readonly here: Fingerprint | undefined;
+  readonly there: Fingerprint | undefined;
+}
+
+export interface Compared {
+  readonly count: number;
+  readonly differences: readonly Difference[];
+  /** Why some files were not compared. */
+  readonly gaps: readonly string[];
+  /** The same, where the next measurement will compare them. */
+  readonly pending: readonly string[];
+}
+
+/** Compares the names of a section that pass `isMeant`. A name that an incomplete section lacks is no difference. */
+export function compareSection(
+  { own, other, isExempt }: Pair,
+  section: SectionName,
+  isMeant: (name: string) => boolean = () => true,
+): Compared {
+  const [mine, theirs] = [own.sections[section], other.sections[section]];
+  const [ownFiles, otherFiles] = [new Map(Object.entries(mine.files)), new Map(Object.entries(theirs.files))];
+  const names = [...new Set([...ownFiles.keys(), ...otherFiles.keys()])].filter(
+    (name) => isMeant(name) && !isExempt(name),
+  );
+  const differences = names
+    .filter((name) => ownFiles.get(name)?.[0] !== otherFiles.get(name)?.[0])
+    .sort()
+    .map((name) => ({ name, here: ownFiles.get(name), there: otherFiles.get(name) }))
+    .filter(({ here, there }) => (here || isWhole(mine)) && (there || isWhole(theirs)));
+  const gaps = [own, other].flatMap(({ node, sections }) =>
+    sections[section].gap ? `on ${node}, ${sections[section].gap}` : [],
+  );
+  const pending = [own, other].flatMap(({ node, sections }) =>
+    sections[section].isBehind ? `${node} is still reading its files` : [],
+  );
+  return { count: names.length, differences, gaps, pending };
+}
+
+function isWhole({ gap, isBehind }: Fingerprints): boolean {
+  return gap === undefined && !isBehind;
+}

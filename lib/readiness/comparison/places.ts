@@ -1,0 +1,82 @@
+import { trimSlash } from '../../host/files/paths';
+import { textLines } from '../../host/files/text-file';
+
+// Everything in /etc and /opt/xcat is compared, except what is known to belong to one host.
+
+/** The site's list of the differences that it intends. */
+export const ignoreFile = '/etc/xcatha.ignore';
+
+export const xcatRoot = '/opt/xcat';
+
+const inEtc = (names: string) =>
+  names
+    .trim()
+    .split(/\s+/)
+    .map((name) => `/etc/${name}`);
+
+/** What configures a service at the virtual address, and stays on each host. All have comment lines that begin with `#`. */
+export const serviceConfiguration = inEtc(`
+  httpd/conf httpd/conf.d httpd/conf.modules.d sysconfig/httpd
+  apache2/*.conf apache2/envvars apache2/*-enabled apache2/conf.d apache2/vhosts.d sysconfig/apache2
+  chrony.conf chrony.d chrony/chrony.conf chrony/*.d sysconfig/chronyd default/chrony ntp.conf ntpsec/ntp.conf
+  rsyslog.conf rsyslog.d syslog-ng
+  ssh/sshd_config ssh/sshd_config.d
+  nfs.conf nfs.conf.d tftpmapfile4xcat.conf sysconfig/named default/named profile.d/xcat.*`);
+
+/** What else is compared, for a note. */
+export const otherPlaces = ['/etc', '/var/spool/cron/root', '/var/spool/cron/*tabs/root'];
+
+/** What differs between two hosts that were installed alike. */
+const ofOneHost = [
+  // Identity and keys.
+  ...inEtc(`hostname HOSTNAME mailname machine-id machine-info hostid hosts.xcatbak shadow gshadow security/opasswd krb5.keytab
+    ssh/ssh_host_* ssl/private/ssl-cert-snakeoil.key pki/tls/*/localhost.* pki/tls/*/postfix.* cockpit/ws-certs.d brlapi.key
+    iscsi/initiatorname.iscsi nvme/host* pki/consumer pki/entitlement rhsm insights-client yum.repos.d/redhat.repo
+    popularity-contest.conf`),
+  // The network.
+  ...inEtc(`NetworkManager/system-connections sysconfig/network sysconfig/network-scripts netplan network/interfaces* systemd/network
+    udev/rules.d/70-persistent-* cloud`),
+  // Disks and booting.
+  ...inEtc(`fstab crypttab mtab adjtime blkid.tab lvm/archive lvm/backup lvm/cache lvm/devices mdadm.conf mdadm multipath/bindings
+    multipath/wwids default/grub kernel/cmdline initramfs-tools/conf.d/resume sysconfig/anaconda`),
+  // What programs generate from other files.
+  ...inEtc(`ld.so.cache udev/hwdb.bin aliases.db postfix/*.db pki/ca-trust/extracted pki/nssdb ssl/certs selinux/*/active selinux/*/policy
+    selinux/*/contexts/files/*.bin apparmor.d/cache console-setup/cached* alternatives .pwd.lock .updated .git .etckeeper`),
+  // xcatha's own, and what is shared even before an active node has said so.
+  ...inEtc('ssh/xcatha xcatha.ignore xcat postgresql mysql'),
+  `${xcatRoot}/xcatinfo`,
+];
+
+/** The copies that editors, package managers, xCAT and xcatha leave beside a file, and Python's compiled modules. */
+const leftover =
+  /(~|-|\.(bak|old|orig|save|sw[op]|pyc|rpm(new|save|orig)|(dpkg|ucf|xcatha)-[\w-]+|xcatbak|xcatsave|XCATORIG))$/;
+
+const isListedForOneHost = matcher(ofOneHost);
+
+export function belongsToOneHost(path: string): boolean {
+  return leftover.test(path) || isListedForOneHost(path);
+}
+
+/** Returns a test for the names that match one of the patterns, or lie below a match. `*` and `?` do not match a slash. */
+export function matcher(patterns: readonly string[]): (name: string) => boolean {
+  if (patterns.length === 0) return () => false;
+  const sources = patterns.map((pattern) =>
+    pattern.replace(/[^\w/]/g, (mark) => ({ '*': '[^/]*', '?': '[^/]' })[mark] ?? `\\${mark}`),
+  );
+  const all = new RegExp(`^(?:${sources.join('|')})(?:/|$)`);
+  return (name) => all.test(name);
+}
+
+/** The patterns in the text of `ignoreFile`. */
+export function ignoredPatterns(text: string): string[] {
+  return textLines(text).flatMap((line) => trimSlash(line.replace(/(^|\s)#.*/, '').trim()) || []);
+}
+
+/** A service's configuration without comment lines, empty lines and spacing, other than in quotes. */
+export function withoutLayout(text: string): string {
+  return text
+    .split('\n')
+    .map((line) => line.trim().replace(/("(?:\\.|[^"\\])*"|'[^']*')|\s+/g, (_all, quoted?: string) => quoted ?? ' '))
+    .filter((line) => line !== '' && !line.startsWith('#'))
+    .join('\n');
+}

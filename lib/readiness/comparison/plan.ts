@@ -1,0 +1,59 @@
+import { remedyText } from '../../cluster/remedy';
+import { Deadline } from '../../ocf/deadline';
+import { messageOf } from '../../ocf/failure';
+import { type Finding, findingText } from '../../site/finding';
+import { obstacleFindings } from './checks';
+import { comparisons, findingsOf } from './comparisons';
+import { readPeers } from './facts';
+import { clusterKey, sharedDataKey } from './key';
+import { measure, ownJobs } from './measure';
+import { pairOf } from './pair';
+import { unguardedFindings } from './state-findings';
+
+const limitMs = 45_000;
+const lineOf = (finding: Finding) => findingText(finding);
+
+/** A host that is about to be set up. */
+interface Newcomer {
+  readonly node: string;
+  readonly clusterNodes: readonly string[];
+  readonly directory: string;
+  readonly shared: readonly string[];
+  /** Whether another host has been set up before it. */
+  readonly isLater: boolean;
+}
+
+export interface PlanRemarks {
+  readonly warnings: readonly string[];
+  readonly notes: readonly string[];
+}
+
+/** What the plan says of a new host's jobs, and of its differences from the host that is set up. Changes nothing, and never throws. */
+export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
+  const alone = (...notes: string[]) => ({ warnings: unguardedFindings(ownJobs(host)).map(lineOf), notes });
+  if (!host.isLater) return alone();
+  const later = 'run xcatha-setup check after the set-up';
+  try {
+    const deadline = Deadline.in(limitMs);
+    const key = clusterKey() ?? (await sharedDataKey(host.directory, deadline));
+    const others = await readPeers(host, key, deadline);
+    const peers = others.filter((one) => 'listing' in one);
+    const peer = peers.find(({ listing }) => listing.isActive) ?? peers[0];
+    if (!key || !peer) {
+      const obstacles = obstacleFindings(key !== undefined, others).map(lineOf);
+      return obstacles.length > 0 ? alone(...obstacles) : alone(`no other host has listed its files yet: ${later}`);
+    }
+    const { listing } = await measure({ isActive: false, scope: peer.listing.scope }, key, {}, deadline);
+    const pair = pairOf({ ...listing, node: host.node }, { ...peer.listing, node: peer.node }, peer.node);
+    const findings = findingsOf(comparisons, pair).filter(
+      ({ remedy = '', isPending }) => isPending || remedyText(remedy) !== '',
+    );
+    const unread = pair.scope.tables ? [] : [`what xCAT's tables name is not compared yet: ${later}`];
+    return {
+      warnings: findings.filter(({ severity }) => severity === 'warning').map(lineOf),
+      notes: [...findings.filter(({ severity }) => severity !== 'warning').map(lineOf), ...unread],
+    };
+  } catch (error) {
+    return alone(`the hosts could not be compared (${messageOf(error)}): ${later}`);
+  }
+}

@@ -1,0 +1,150 @@
+import { type Route, routeTo } from '../../host/network/routes';
+import { shellWord } from '../../host/programs/shell-word';
+import { timeConfigFiles } from '../../services/ntp/time-config';
+import { NotApplicable } from '../../site/fact';
+import { type Finding, listText, mergeFindings, ok, sampleText, warning } from '../../site/finding';
+import type { Job } from './jobs';
+import type { Host } from './listing';
+import { routeLimit } from './measure';
+import { writtenList } from './own-copy';
+import { ifIntended, type Pair } from './pair';
+import { ignoreFile } from './places';
+
+// What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, jobs, and hidden writes.
+
+export function forwardingFinding({ own, other, activeNode, isForTakeover, isExempt }: Pair): Finding {
+  const isCured = (name: string) => isForTakeover && activeNode === other.node && other.forwarding[name] === '0';
+  const texts = Object.keys(own.forwarding)
+    .filter((name) => own.forwarding[name] !== other.forwarding[name] && !isCured(name) && !isExempt(name))
+    .map((name) => `${name} is ${own.forwarding[name]} on ${own.node} and ${other.forwarding[name]} on ${other.node}`);
+  if (texts.length === 0) return ok(`the same on ${other.node}`);
+  const advice = 'compute nodes that route through the management node need it on every node';
+  return warning(texts.join(', '), `${advice}: set it alike in /etc/sysctl.d, then run sysctl --system`);
+}
+
+function networksOf({ scope: { tables }, isExempt }: Pair): string[] {
+  if (!tables) throw new NotApplicable("no active node has read xCAT's tables yet");
+  return tables.networks.filter((network) => !isExempt(network));
+}
+
+/** The hosts may have different default routes. */
+function wayText(route: Route | undefined): string {
+  if (!route) return 'has no route';
+  if (route.to.endsWith('/0')) return 'has only the default route';
+  return route.via === '' ? 'is connected' : `is routed via ${route.via}`;
+}
+
+/** A specific route is better than the default one, and that is better than none. */
+function rankOf(route: Route | undefined): number {
+  if (!route) return 0;
+  return route.to.endsWith('/0') ? 1 : 2;
+}
+
+export function routeFinding(pair: Pair): Finding {
+  const { own, other, scope, activeNode, isForTakeover } = pair;
+  const networks = networksOf(pair).filter((network) => !scope.tables?.connected.includes(network));
+  const [mine, theirs] = [own.routes, other.routes];
+  if (networks.length > 0 && (!mine || !theirs)) {
+    const evidence = `${mine ? other.node : own.node} has more than the limit of ${routeLimit} routes`;
+    return { severity: 'unknown', evidence, remedy: `compare them yourself, and list the networks in ${ignoreFile}` };
+  }
+  const found = networks.flatMap((network) => {
+    const [here, there] = [routeTo(network, mine ?? []), routeTo(network, theirs ?? [])];
+    const isOwnBetter = rankOf(here) === rankOf(there) ? activeNode !== other.node : rankOf(here) > rankOf(there);
+    if (wayText(here) === wayText(there) || (isForTakeover && isOwnBetter)) return [];
+    const [better, worse] = isOwnBetter ? [here, other.node] : [there, own.node];
+    const hasGateway = rankOf(better) === 2 && /^\S+$/.test(better?.via ?? '');
+    return {
+      text: `${network} ${wayText(here)} on ${own.node} and ${wayText(there)} on ${other.node}`,
+      step: hasGateway
+        ? `on ${worse}: ip route replace ${better?.to} via ${better?.via}`
+        : `connect ${worse} to ${network}`,
+    };
+  });
+  if (found.length === 0) return ok(`${networks.length} networks beside those of the virtual addresses`);
+  const steps = [...new Set(found.map(({ step }) => step))].slice(0, 10).join('; ');
+  return warning(
+    sampleText(found.map(({ text }) => text)),
+    `a failover changes how the nodes there are reached: ${steps}; add it to that host's network configuration too; ${ifIntended}`,
+  );
+}
+
+export function timeFinding(pair: Pair): Finding {
+  const { own, other, scope, isForTakeover } = pair;
+  if (Object.values(timeConfigFiles).some((path) => scope.following.includes(path)))
+    return ok('the configuration of makentp follows the management node');
+  const [mine, theirs] = [own.servesTime, other.servesTime];
+  if (!mine || !theirs) throw new NotApplicable(`chronyd does not run on ${mine ? other.node : own.node}`);
+  const networks = networksOf(pair).filter((network) => network in mine && network in theirs);
+  const onlyOn = (serving: Host, silent: Host): Finding | undefined => {
+    const lost = networks.filter((network) => serving.servesTime?.[network] && !silent.servesTime?.[network]);
+    if (lost.length === 0) return undefined;
+    return warning(
+      `${serving.node} gives the time to ${sampleText(lost)}, and ${silent.node} does not`,
+      `on ${silent.node}, give chronyd the same allow and local lines, restart it, and see chronyc tracking`,
+    );
+  };
+  if (networks.length === 0) throw new NotApplicable("the nodes have not yet asked chronyd about xCAT's networks");
+  return mergeFindings(
+    ok(`the same answers on ${other.node}`),
+    onlyOn(other, own),
+    isForTakeover ? undefined : onlyOn(own, other),
+  );
+}
+
+/** The jobs that would run on a passive node. `where` precedes each place, such as `on mn1, `. */
+export function unguardedFindings(jobs: readonly Job[], where = ''): Finding[] {
+  return jobs.flatMap(({ place, unguarded }) =>
+    unguarded
+      ? warning(`${where}${place} ${unguarded.does}, also on a passive node`, `in ${place}, ${unguarded.advice}`)
+      : [],
+  );
+}
+
+export function jobFinding({ own, other, isExempt }: Pair): Finding {
+  const jobsOf = (host: Host) => host.jobs.filter(({ file }) => !isExempt(file));
+  const onlyOn = (host: Host, second: Host) =>
+    jobsOf(host).flatMap((job) => {
+      const same = second.jobs.filter(({ id }) => id === job.id);
+      if (same.length === 0) return { ...job, text: `only ${host.node} has ${job.place}` };
+      const differs = job.isForXcat && !same.some(({ digest }) => digest === job.digest);
+      return differs ? { ...job, text: `${job.place}, or a script that it calls, differs between the hosts` } : [];
+    });
+  const lone = [...onlyOn(own, other), ...onlyOn(other, own)];
+  const textOf = (some: typeof lone) => sampleText([...new Set(some.map(({ text }) => text))]);
+  const ofXcat = lone.filter(({ isForXcat }) => isForXcat);
+  const warnings = [
+    ...[own, other].flatMap((host) => unguardedFindings(jobsOf(host), `on ${host.node}, `)),
+    ...(ofXcat.length > 0
+      ? [warning(textOf(ofXcat), `install the same jobs and scripts on all nodes; ${ifIntended}`)]
+      : []),
+  ];
+  const rest = lone.filter(({ isForXcat }) => !isForXcat);
+  if (rest.length === 0) return mergeFindings(ok(`${own.jobs.length} compared with ${other.node}`), ...warnings);
+  const advice = `if a job belongs to the management node, install it on all nodes with xcatha-failover --is-active; else list it in ${ignoreFile}`;
+  return mergeFindings(...warnings, {
+    severity: warnings.length > 0 ? 'warning' : 'ok',
+    evidence: textOf(rest),
+    remedy: advice,
+  });
+}
+
+export function ownCopyFinding({ own, other, activeNode }: Pair): Finding {
+  const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
+    if (!ownCopy || node === activeNode) return [];
+    const { files, count, isSearched, gap } = ownCopy;
+    const gaps: Finding[] = gap ? [{ severity: 'unknown', evidence: `on ${node}, ${gap}` }] : [];
+    if (count === 0)
+      return [
+        isSearched ? ok(`nothing on ${node}`) : { severity: 'skipped', evidence: `${node} is still searching` },
+        ...gaps,
+      ];
+    const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
+    const sources = count > files.length ? `--from0 --files-from=${writtenList} /` : files.map(shellWord).join(' ');
+    const command = `rsync -aR --no-implied-dirs --update --backup --remove-source-files ${sources} ${activeNode ?? 'ACTIVE-NODE'}:/`;
+    const advice = `the shared data does not have these writes; on ${node}, bring them over: ${command}; what remains is older than the shared file: compare the two`;
+    return [warning(`written to the own copy of ${node}: ${names}`, advice), ...gaps];
+  });
+  if (findings.length === 0) throw new NotApplicable('no passive node has reported yet');
+  return mergeFindings(...findings);
+}
