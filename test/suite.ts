@@ -55,6 +55,7 @@ export const extended: readonly string[] = [
   'cluster/after-fence',
   'cluster/database-files',
   'cluster/dhcp',
+  'cluster/host-edits',
   'cluster/local-state',
   'cluster/nodes',
   'cluster/old-address',
