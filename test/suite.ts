@@ -61,8 +61,12 @@ export const extended: readonly string[] = [
   'cluster/old-address',
   'cluster/production',
   'cluster/references',
+  'cluster/refusals',
   'cluster/remove',
   'cluster/switching',
+  // Rare changes to a pair. cluster/adoption adds and retires an address.
+  'cluster/address-change',
+  'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/network',
   'cluster/outages',
@@ -83,6 +87,7 @@ export const extended: readonly string[] = [
 
 /** These start first, after the unit tests, so that no long file runs alone at the end. */
 const longestFirst: readonly string[] = [
+  'cluster/failover',
   'conformance/services',
   'conformance/services-data',
   'cluster/upgrade/from-776a1100',
@@ -102,7 +107,6 @@ const longestFirst: readonly string[] = [
   'cluster/outages',
   'cluster/life-postgresql',
   'cluster/life-sqlite',
-  'cluster/failover',
   'cluster/adoption',
   'cluster/retire',
   'cluster/address-change',

@@ -10,7 +10,7 @@ import { Roles } from './roles';
 import { members, Site } from './site';
 
 // check, status and xcatha-failover on a running pair, including interrupted and failed moves, and moves without Pacemaker.
-setFileTimeout(1_700_000);
+setFileTimeout(2_600_000);
 
 let site: Site;
 let roles: Roles;

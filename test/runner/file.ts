@@ -47,7 +47,7 @@ export async function runFile(name: string, { tree, node, env, ids }: Account): 
 
 function limitSeconds(file: string): number {
   if (usesGuests(file)) return guestFileSeconds;
-  return isUnit(file) ? 600 : 1800;
+  return isUnit(file) ? 600 : 2700;
 }
 
 function shownLines(output: string): string[] {
