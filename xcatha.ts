@@ -6,9 +6,9 @@ import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
 import { actionBudget, readEnvironment, runAction } from './lib/ocf/dispatch';
 import { messageOf } from './lib/ocf/failure';
-import { maskKeys } from './lib/ocf/mask-keys';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { ReturnCode } from './lib/ocf/return-codes';
+import { maskKeys } from './lib/ocf/secrets';
 import { deferDegraded, withdrawDegraded } from './lib/pacemaker/deferred-degraded';
 import { release } from './lib/release';
 

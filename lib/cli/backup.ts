@@ -5,7 +5,7 @@ import { backUp } from '../backup/backup';
 import { leftOutLines } from '../backup/left-out';
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { type OptionTexts, optionTable } from '../site/options';
 import { Refusal } from '../site/refusal';
 import { addSubcommand } from './command';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
 import { localClusterShell, remedyLines, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { valueIfKnown } from '../site/fact';
 import { type Finding, type Severity, severities } from '../site/finding';
 import { addReadOnlyCommand } from './command';

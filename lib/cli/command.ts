@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { release } from '../release';
 import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../site/options';
 import { guardValues, subcommandFirst } from './arguments';

@@ -2,7 +2,7 @@ import { type Stats, statSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { decodeText, isGarbled, readSmallFile, textLines } from '../host/files/text-file';
 import { messageOf } from '../ocf/failure';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { Refusal } from '../site/refusal';
 import { allOptions, mayRepeat, warn } from './arguments';
 

@@ -1,5 +1,5 @@
 import { staticHostname } from '../host/names/static-hostname';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { withExclusiveLock } from '../setup/setup';
 import type { Options } from '../site/options';
 import { Interrupted, Refusal } from '../site/refusal';

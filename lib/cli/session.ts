@@ -2,7 +2,7 @@ import { isatty } from 'node:tty';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { openSyslog } from '../host/syslog';
 import { type Log, noLog } from '../ocf/log';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { OutputQueue } from './output-queue';
 import { eraseLine, standardTerminal, type Terminal } from './terminal';
 

@@ -3,7 +3,7 @@ import { elapsedSeconds, type LastMove, type MoveEvent } from '../check/status/l
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
 import { localTime } from '../pacemaker/time';
 import { readinessText } from '../readiness/verdict';

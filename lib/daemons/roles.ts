@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 
 interface RoleIo {
   readonly args: readonly string[];

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { redact } from '../host/programs/redact';
 import { type CommandResult, failureCause, isInstalled, run, runOk } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
+import { redact } from '../ocf/secrets';
 import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { sql as mariadbSql } from './mariadb/provision';

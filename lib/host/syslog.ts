@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 
 /**
  * Returns a function that writes a line to the system log under a tag. It never throws or blocks, so a hung logger cannot hang the program.

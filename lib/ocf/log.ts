@@ -1,7 +1,7 @@
 import { appendFileSync, readlinkSync } from 'node:fs';
 import { raceTimeout } from './deadline';
 import { attempt } from './failure';
-import { maskKeys } from './mask-keys';
+import { maskKeys } from './secrets';
 
 /** The log of an action. */
 export interface Log {

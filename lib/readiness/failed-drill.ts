@@ -1,5 +1,5 @@
 import { remedy } from '../cluster/remedy';
-import { maskKeys } from '../ocf/mask-keys';
+import { maskKeys } from '../ocf/secrets';
 import { runTool, runToolOk } from '../pacemaker/access';
 import { type Cib, listedNodes, valuesOf } from '../pacemaker/cib';
 import { type Finding, warning } from '../site/finding';

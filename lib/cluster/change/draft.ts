@@ -2,9 +2,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ensureDirSync, mkdtempSync, outputFileSync, removeSync } from 'fs-extra';
 import { writeDurably } from '../../host/files/atomic-file';
-import { redact } from '../../host/programs/redact';
 import { failureText } from '../../host/programs/run';
 import { Failure } from '../../ocf/failure';
+import { redact } from '../../ocf/secrets';
 import { type ClusterAccess, runTool, runToolOk } from '../../pacemaker/access';
 
 /** Where the CIB is backed up before each change. */

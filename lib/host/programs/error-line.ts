@@ -1,4 +1,4 @@
-import { redact } from './redact';
+import { redact } from '../../ocf/secrets';
 
 /** A line of a program's output or log. */
 export interface OutputLine {

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
+import { redact } from '../../ocf/secrets';
 import { errorLine } from './error-line';
 import { identify, killProcess } from './processes';
-import { redact } from './redact';
 import { shellWord } from './shell-word';
 
 /** How a command ended. Output is complete unless it timed out; the final newline is taken off. */

@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
+import { redact } from '../../ocf/secrets';
 import { explain, type OutputLine, outputLines } from './error-line';
-import { redact } from './redact';
 import { run } from './run';
 
 /** Lines that systemd logs for any unit that fails or ends, whatever the cause. Most others of that kind have the priority "info". */

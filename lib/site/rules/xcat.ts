@@ -1,5 +1,5 @@
 import { isIPv4 } from '../../host/network/ip-address';
-import { redact } from '../../host/programs/redact';
+import { redact } from '../../ocf/secrets';
 import { engineOf } from '../../xcat/cfgloc';
 import { bootFilesText } from '../../xcat/references/boot-files';
 import { commandText } from '../../xcat/references/change';

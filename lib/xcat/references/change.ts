@@ -1,7 +1,7 @@
-import { redact } from '../../host/programs/redact';
 import { shellWord } from '../../host/programs/shell-word';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
+import { redact } from '../../ocf/secrets';
 import { readTable } from '../client';
 import { nodeRange } from '../node-range';
 import { type AttributeChange, changeCommand } from '../tables';

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { errorLine } from '../../../../lib/host/programs/error-line';
-import { redact } from '../../../../lib/host/programs/redact';
 import { type CommandResult, failureCause, failureText } from '../../../../lib/host/programs/run';
 import { type JournalLine, journalError, parseJournal } from '../../../../lib/host/programs/unit-log';
+import { redact } from '../../../../lib/ocf/secrets';
 import { sourceTree } from '../../support';
 
 // The files in recorded/ come from the real programs on Debian 12 and from xCAT 2. Every secret in them contains "TopSecret".

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { test } from 'tap';
-import { maskKeys } from '../../../lib/ocf/mask-keys';
+import { maskKeys } from '../../../lib/ocf/secrets';
 
 const key = 'cVh3N0xtMlJ0OVp6QjRuS2Q4VnBZczFIZzZKZjNXYUU=';
 

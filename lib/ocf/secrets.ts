@@ -1,3 +1,5 @@
+// Masks keys by their shape, and passwords by the syntax around them.
+//
 // A typing error destroys the syntax around a key, and a parser then quotes the key or a part of it. So keys are recognised by their shape.
 // Every way out of the program passes through maskKeys, because the CIB, the logs and the other node also hold text of earlier releases.
 
@@ -64,4 +66,32 @@ function randomness(run: string): number {
   }
   if (inWords >= run.length * (/\d\D|\+|==/.test(run) ? 0.85 : 0.6)) return 0;
   return scraps + (padding.test(run) ? 2 : 0) + (/[^/]{16}/.test(run) ? 2 : 0) + (run.includes('+') ? 1 : 0);
+}
+
+const secretName = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)?|secret|token|community|api[_-]?key|_pw)`;
+const value = String.raw`(?:"(?:[^"\\]|\\.)*"?|'[^']*'?|[^\s;]+)`;
+
+/** Where programs repeat secrets in their messages. A password has no shape by which maskKeys could find it. The first group is kept. */
+const secretPatterns: readonly RegExp[] = [
+  // SQL statements, and the fragments that MariaDB and PostgreSQL quote in a syntax error.
+  /(\b(?:IDENTIFIED (?:BY|VIA|WITH)|PASSWORD(?= ?\(?E?')) ?).*/g,
+  /(\bsyntax to use near |\bat or near (?="E?')).*/g,
+  // crm quotes the statement that it cannot parse, with the quotes around its values removed.
+  /(\bparsing '.*? params ).*/g,
+  new RegExp(`(\\bname="${secretName}" value=)${value}`, 'gi'),
+  new RegExp(`('${secretName}=)[^']*`, 'gi'),
+  new RegExp(`(\\b${secretName}(?:=|": *))(?!\\*{3})${value}`, 'gi'),
+  // Keys in named.conf and dhcpd.conf.
+  /(\bsecret )(?:"[^"]*"?|\S+(?=;))/g,
+  // Kea repeats a key that it cannot decode.
+  /(\binput for base64: )\S+/g,
+  /(-----BEGIN [A-Z ]*PRIVATE KEY-----).+/g,
+  // xCAT's cfgloc, and credentials in a URL.
+  /(\bdbname=[^|\s]*\|[^|\s]*\|)\S+/g,
+  /(:\/\/[^\s:/@]+:)[^\s/]+(?=@)/g,
+];
+
+/** One line of a program's output, or a command line, with passwords and keys replaced by `***`. */
+export function redact(line: string): string {
+  return maskKeys(secretPatterns.reduce((text, pattern) => text.replace(pattern, '$1***'), line));
 }
