@@ -55,8 +55,9 @@ test("the second host's plan names each edit", async (t) => {
   await check(mn1);
   const { warnings, notes } = JSON.parse(await mn2.run([...site.setupCommand, '--dry-run', '--json'], limit));
   t.comment([...warnings, ...notes].join('\n'));
-  for (const { what, id, named } of edits)
-    t.match((id === 'nodes-other-files' ? notes : warnings).join('\n'), named, what);
+  for (const { what, id, named } of edits) if (id !== 'nodes-other-files') t.match(warnings.join('\n'), named, what);
+  // The note names only the first few files. The next test looks for all of them.
+  t.match(notes.join('\n'), /\/etc\/security\/limits\.conf.*check --all/);
   await site.setUp('mn2');
 });
 
@@ -65,7 +66,8 @@ test('the second host is not ready, and check names each edit and a write to its
   t.match(await becomes(t, mn1, 'not-ready'), /rsync -acR .*compute\.rhels8\.tmpl.* mn2:\//);
   const found = await check(mn1);
   const evidenceOf = (wanted: string) => found.find(({ id }) => id === wanted)?.evidence;
-  for (const { what, id, named } of edits) t.match(evidenceOf(id), named, what);
+  const { stdout: whole } = await mn1.exec(['xcatha-setup', 'check', '--all'], limit);
+  for (const { what, id, named } of edits) t.match(id === 'nodes-other-files' ? whole : evidenceOf(id), named, what);
   t.match(evidenceOf('nodes-own-copy'), 'written to the own copy of mn2: /install/rocky.iso (');
   t.notMatch(await mn1.run(['cibadmin', '--query']), /xcatha-listing/);
 });

@@ -34,7 +34,7 @@ export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
     what: 'a stock template clears only one disk',
     make: append(template, 'clearpart --drives=sda'),
     id: 'nodes-files',
-    named: /compute\.rhels8\.tmpl (differs|is missing) on mn2/,
+    named: /compute\.rhels8\.tmpl (differs on mn[12]|is missing on mn2)/,
   },
   {
     what: 'chronyd serves the nodes',

@@ -41,7 +41,7 @@ const ofOneHost = [
     multipath/wwids default/grub kernel/cmdline initramfs-tools/conf.d/resume sysconfig/anaconda`),
   // What programs generate from other files.
   ...inEtc(`ld.so.cache udev/hwdb.bin aliases.db postfix/*.db pki/ca-trust/extracted pki/nssdb ssl/certs selinux/*/active selinux/*/policy
-    selinux/*/contexts/files/*.bin apparmor.d/cache console-setup/cached* alternatives .pwd.lock .updated .git .etckeeper`),
+    selinux/*/contexts/files/*.bin apparmor.d/cache console-setup/cached* alternatives rc?.d .pwd.lock .updated .git .etckeeper`),
   // xcatha's own, and what is shared even before an active node has said so.
   ...inEtc('ssh/xcatha xcatha.ignore xcat postgresql mysql'),
   `${xcatRoot}/xcatinfo`,

@@ -30,7 +30,7 @@ test('an edit below /opt/xcat or of a service is a warning, and any other one a 
 });
 
 test('two honest hosts have no difference', async (t) => {
-  const own = `/etc/hostname /etc/machine-id /etc/hosts /etc/fstab /etc/shadow /etc/passwd- /etc/ssh/ssh_host_rsa_key /etc/resolv.conf
+  const own = `/etc/hostname /etc/rc2.d/K01named /etc/machine-id /etc/hosts /etc/fstab /etc/shadow /etc/passwd- /etc/ssh/ssh_host_rsa_key /etc/resolv.conf
     /etc/NetworkManager/system-connections/eno1.nmconnection /etc/netplan/50-cloud-init.yaml /etc/lvm/backup/vg0 /etc/ld.so.cache
     /etc/xcat/site.sqlite /etc/dhcp/dhcpd.conf /etc/named.conf /opt/xcat/xcatinfo`;
   const onlyActive = `/opt/xcat/lib/perl/xCAT_schema/xcatha.pm /opt/xcat/lib/python/__pycache__/a.pyc /opt/xcat/share/a.tmpl.orig
