@@ -149,13 +149,20 @@ async function boundedChild(
     if (!isDelayed) rememberStuckChild(directory, answer.late);
     killProcess(answer.late);
   }
-  throw isDelayed ? delayed(subject) : hung(directory, `no answer within ${ms} ms`);
+  throw isDelayed ? delayed(subject) : unanswered(directory, ms, limitMs);
 }
 
 /** This failure only degrades a monitor, because a restart would wait for the same file. */
 function delayed(subject: string): Failure {
   const text = `the NFS server delays access to ${subject}; a failed client may hold a delegation until its lease expires`;
   return new Failure('storage-delayed', text);
+}
+
+/** The failure of a request that got `ms` of its `limitMs`. If the caller had almost no time left, it does not show that the storage hangs. */
+function unanswered(directory: string, ms: number, limitMs: number): Failure {
+  if (ms >= Math.min(1000, limitMs / 2)) return hung(directory, `no answer within ${ms} ms`);
+  const text = `only ${ms} ms were left to wait for the storage under ${directory}; this host may be overloaded`;
+  return new Failure('storage-hung', text);
 }
 
 function hung(directory: string, detail: string): Failure {

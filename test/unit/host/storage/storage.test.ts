@@ -60,12 +60,20 @@ test('hung storage gives storage-hung within the limit, and the child is killed'
   t.strictSame(await read, 'text', 'storage that answers again is used again');
 });
 
-test('a deadline shortens the timeout of a storage request', async (t) => {
+test('a deadline shortens the timeout, and a request without time does not blame the storage', async (t) => {
   const shared = fixture(t);
   execFileSync('mkfifo', [join(shared, 'fifo')]);
   fakeClock(t);
   const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(300), limitMs).read(join(shared, 'fifo')));
-  t.match(failure, { id: 'storage-hung', message: /within 300 ms/ });
+  t.match(failure, { id: 'storage-hung', message: /^only 300 ms were left .* may be overloaded$/ });
+});
+
+test('storage that is silent for a second counts as hung, also under a shortened timeout', async (t) => {
+  const shared = fixture(t);
+  execFileSync('mkfifo', [join(shared, 'fifo')]);
+  fakeClock(t);
+  const storage = sharedStorage(shared, Deadline.in(1000), limitMs);
+  t.match(await failureFrom(() => storage.read(join(shared, 'fifo'))), { message: /hangs \(no answer within 1000 ms/ });
 });
 
 test('while a child hangs no second one is started', async (t) => {
