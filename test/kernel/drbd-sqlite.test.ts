@@ -8,6 +8,8 @@ import { assertConfined, slowMonitors } from './support';
 // The life of a pair that was set up with --drbd, on SQLite: from two blank disks to the removal.
 
 const limit = { timeoutMs: 300_000 };
+/** This monitor keeps its interval until it has seen the suspended writes. */
+const watchesStorage = (operation: string) => operation.includes('id="xcat-shareddata-');
 
 test('a pair on DRBD, from blank disks to its removal', async (t) => {
   const site = await blankPair(t, 'drbd-sqlite');
@@ -39,6 +41,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
   await t.test('one command on each node makes a running pair, also after a kill', async (t) => {
     t.comment(await site.setUp(first.name));
     t.equal(await site.lab.cluster.activeNode('xcat-services'), first.name, 'the first node serves alone');
+    await slowMonitors(first, (operation) => !watchesStorage(operation));
     await site.defineComputeNode(first, 'cn3', 13);
     t.match(await first.exec(['xcatha-setup', 'status'], limit), { code: 1, stdout: /run xcatha-setup on mn2/ });
     const started = await invocations(site, first);
@@ -66,7 +69,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     t.match(site.lab.fencings(), [{ node: passive.name }], 'a write has waited for the fencing');
     t.match(await active.run(['journalctl', '--grep', 'storage-suspended']), 'DRBD xcat holds writes back');
     await active.run(['crm_resource', '--resource', `fence-${passive.name}`, '--delete-parameter', 'pcmk_delay_base']);
-    await slowMonitors(active);
+    await slowMonitors(active, watchesStorage);
     await rejoin(site, passive);
     t.equal(await starts(), before);
   });

@@ -80,9 +80,10 @@ test('the shared directory on NFSv4', async (t) => {
     const { failures, degraded, services } = await statusOf(next);
     t.same({ failures, degraded }, { failures: [], degraded: [] });
     t.match(JSON.stringify(services), /dhcpd/);
-    const log = await next.run(['journalctl', '--output=cat', '--grep=NFS server|Failed\\]|configuration is kept']);
+    const recovery = /\[Failed\]|xCAT regenerates the configuration|trying the last configuration/;
+    const log = await next.run(['journalctl', '--output=cat', `--grep=NFS server|${recovery.source}`]);
     t.match(log, /waiting for the NFS server to release \/etc\/xcat/);
-    t.notMatch(log, /\[Failed\]|configuration is kept/, 'no service has failed, or was regenerated');
+    t.notMatch(log, recovery, 'no service has failed, or was regenerated');
   });
 
   await t.test('check warns of delegations until the server turns them off', async (t) => {

@@ -71,11 +71,13 @@ export async function setUpPair(site: Site): Promise<LabNode> {
   return site.waitActive();
 }
 
-/** Makes xcatha's monitors six times rarer. At their usual intervals they take most of a guest's processor. */
-export async function slowMonitors(node: LabNode): Promise<void> {
+/** Makes the monitors of xcatha's resources, or of some, six times rarer. At their usual intervals they take most of a guest's processor. */
+export async function slowMonitors(node: LabNode, isChosen = (_operation: string) => true): Promise<void> {
   const resources = await node.run(['cibadmin', '--query', '--scope', 'resources']);
   const slowed = resources.replace(/<op id="xcat-[^>]*name="monitor"[^>]*>/g, (operation) =>
-    operation.replace(/interval="(\d+)s"/, (_, seconds) => `interval="${6 * Number(seconds)}s"`),
+    isChosen(operation)
+      ? operation.replace(/interval="(\d+)s"/, (_, seconds) => `interval="${6 * Number(seconds)}s"`)
+      : operation,
   );
   await node.run(['cibadmin', '--replace', '--scope', 'resources', '--xml-pipe'], { input: slowed });
 }
