@@ -36,6 +36,8 @@ export async function make([command = '', ...args]: readonly string[], deadline:
 
 /** xcatd counts as hung if it does no work for this long: `busy` with other requests, `idle` with only ours. */
 const standstillMs = { busy: 30_000, idle: 15_000 };
+/** A longer gap between two samples means that this process has stalled too, which says nothing about xcatd. */
+const longestSampleMs = 2000;
 /** A single call that keeps the database process for this long is an endless loop, in seconds. */
 const longestDatabaseCall = 3600;
 
@@ -52,11 +54,13 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
   const hung = new AbortController();
   const watch = new ActivityWatch(command);
   let lastWork: Activity | undefined;
-  let stillSince = performance.now();
+  let [stillMs, sampledAt] = [0, performance.now()];
   const timer = setInterval(() => {
     const activity = watch.sample();
-    if (isWorking(activity)) [lastWork, stillSince] = [activity, performance.now()];
-    if (performance.now() - stillSince > standstillMs[activity.requests > 1 ? 'busy' : 'idle']) hung.abort();
+    stillMs += Math.min(performance.now() - sampledAt, longestSampleMs);
+    sampledAt = performance.now();
+    if (isWorking(activity)) [lastWork, stillMs] = [activity, 0];
+    if (stillMs > standstillMs[activity.requests > 1 ? 'busy' : 'idle']) hung.abort();
   }, 1000);
   try {
     const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop: hung.signal });

@@ -15,6 +15,7 @@ function silentXcatd(t: Test, changes = {}) {
     work: (_pid: number, _second: number) => 0,
     isRunnable: (_pid: number, _second: number) => false,
     drivers: ['Pg'],
+    msToNextSample: (_second: number) => 1000,
     ...changes,
   };
   const state = new Map();
@@ -31,7 +32,7 @@ function silentXcatd(t: Test, changes = {}) {
     if (program !== 'lsxcatd') return { code: 0, stdout: '' };
     const tick = timers()[0]?.args[0] as () => void;
     while (!deadline.passed() && !stop?.aborted) {
-      await deadline.sleep(1000);
+      await deadline.sleep(world.msToNextSample(second()));
       tick();
       await new Promise(setImmediate);
     }
@@ -80,6 +81,7 @@ const working = (who: number) => ({ work: (pid: number, second: number) => (pid 
 const starved = (who: number, when = (_second: number) => true) => ({
   isRunnable: (pid: number, second: number) => pid === who && when(second),
 });
+const stalledAtFirst = { msToNextSample: (second: number) => (second === 0 ? 35_000 : 1000) };
 const busyServer = { ...blocked, ...working(server) };
 
 for (const [condition, world, id] of [
@@ -94,6 +96,8 @@ for (const [condition, world, id] of [
   ['the client was slow to start', starved(client, (second) => second < 20), 'xcatd-hung'],
   ['the client is starved again and again', starved(client, (second) => second % 10 < 3), 'xcatd-busy'],
   ['the client wakes up now and then', starved(client, (second) => second % 10 === 0), 'xcatd-hung'],
+  ['the agent has stalled, and the client is starved', { ...stalledAtFirst, ...starved(client) }, 'xcatd-busy'],
+  ['the agent has stalled, and nothing works', stalledAtFirst, 'xcatd-hung'],
   ['its database process is computing', { ...blocked, ...working(worker) }, 'xcatd-busy'],
   ['its database process is waiting for a processor', { ...blocked, ...starved(worker) }, 'xcatd-busy'],
   ['its database process waits for a server that is computing', busyServer, 'xcatd-busy'],
