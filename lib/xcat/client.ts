@@ -51,6 +51,7 @@ function isWorking({ blockedFor, isDatabaseWorking, isServing, isStarved }: Acti
  * a long call of the database (docs/xcat.md, section 2). @throws Failure `xcatd-hung`, `xcatd-busy`, `storage-*`.
  */
 async function ask(command: string, args: readonly string[], deadline: Deadline): Promise<CommandResult> {
+  const seconds = Math.round(deadline.remaining() / 1000);
   const hung = new AbortController();
   const watch = new ActivityWatch(command);
   let lastWork: Activity | undefined;
@@ -72,10 +73,12 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
     clearInterval(timer);
     watch.end();
   }
-  if (!lastWork || hung.signal.aborted) {
+  if (hung.signal.aborted) {
     throw new Failure('xcatd-hung', 'xcatd does not answer a request: it hangs (its main process, or its database)');
   }
-  throw new Failure('xcatd-busy', busyText(lastWork));
+  if (lastWork) throw new Failure('xcatd-busy', busyText(lastWork));
+  const silence = `xcatd does not answer a request in the ${seconds} s that were left`;
+  throw new Failure('xcatd-hung', `${silence}: it hangs, or this host is overloaded`);
 }
 
 function busyText({ blockedFor, isServing, requests }: Activity): string {

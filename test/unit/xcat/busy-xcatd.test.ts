@@ -65,7 +65,7 @@ function silentXcatd(t: Test, changes = {}) {
     },
   });
   const wait = (seconds: number) => Deadline.in(seconds * 1000).sleep(seconds * 1000);
-  const failure = () => databaseInUse(Deadline.in(55_000)).catch((error) => error);
+  const failure = (ms = 55_000) => databaseInUse(Deadline.in(ms)).catch((error) => error);
   const ask = async () => (await failure()).id;
   /** Asks as the deep monitor does, and returns the minute in which xcatd counts as hung. */
   const hungAt = async (minutes: number) => {
@@ -119,6 +119,15 @@ test('a request that got no processor blames the load of the host, and busy slot
   await t.test('with all slots taken', async (t) => {
     t.match((await silentXcatd(t, { ...full, ...starved(client) }).failure()).message, /busy with 65 requests/);
   });
+});
+
+test('only a full standstill proves that xcatd hangs', async (t) => {
+  const { failure } = silentXcatd(t);
+  t.match(await failure(3000), {
+    id: 'xcatd-hung',
+    message: /in the 3 s that were left: .* or this host is overloaded/,
+  });
+  t.match(await failure(), { id: 'xcatd-hung', message: /: it hangs \(its main process/ });
 });
 
 test('a database process that computes without responding is hung after an hour', async (t) => {
