@@ -8,7 +8,7 @@ import { askNameServer, primaryServerOf } from '../../host/network/service-reque
 import { listeningSockets } from '../../host/network/sockets';
 import { commandLine, programName } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
+import { attempt, Failure } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
 import { isEnabled, type SiteTable } from '../../xcat/client';
@@ -28,7 +28,7 @@ export interface ResolvingFacts {
 export const loopAdvice =
   "put your site's name servers in its place, in site.forwarders and in named.conf, and run rndc reconfig; or for a dnsmasq, put no-resolv and server= lines into /etc/dnsmasq.conf on both hosts, and restart it";
 
-/** Undefined if no name server at `ip` serves xCAT's domain. Throws system errors. */
+/** Undefined if no name server at `ip` serves xCAT's domain. @throws Failure `timeout`; system errors. */
 export async function resolvingFacts(
   ip: string,
   site: SiteTable,
@@ -37,6 +37,8 @@ export async function resolvingFacts(
 ): Promise<ResolvingFacts | undefined> {
   const { domain } = site;
   const primary = domain && (await primaryServerOf(domain, ip, deadline));
+  const unfinished = new Failure('timeout', `the queries for ${domain} did not finish in time`);
+  if (domain && !primary && deadline.passed()) throw unfinished;
   if (!primary) return undefined;
   const reachesNamed = async (server?: string) => (await primaryServerOf(domain, server, deadline)) === primary;
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));
@@ -49,7 +51,10 @@ export async function resolvingFacts(
     const outside = `xcatha-${randomUUID().slice(0, 8)}.test`;
     if ((await reachesNamed(forwarder)) && !(await askNameServer(forwarder, outside, deadline))) loops.push(forwarder);
   }
-  return { domain, reachesNamed: await reachesNamed(), loops, isGivenToResolved: isGivenToResolved(ip) };
+  const isReached = await reachesNamed();
+  // A missing answer means something only while named itself still answers in time.
+  if ((!isReached || loops.length > 0) && !(await reachesNamed(ip))) throw unfinished;
+  return { domain, reachesNamed: isReached, loops, isGivenToResolved: isGivenToResolved(ip) };
 }
 
 /**

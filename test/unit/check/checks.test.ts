@@ -1,6 +1,7 @@
 import { type Test, test } from 'tap';
 import { exitCodeOf } from '../../../lib/check/inspect';
 import { remedyText } from '../../../lib/cluster/remedy';
+import { Failure } from '../../../lib/ocf/failure';
 import { valueOrSkip } from '../../../lib/site/fact';
 import type { Severity } from '../../../lib/site/finding';
 import { defects } from './defects';
@@ -100,6 +101,11 @@ test('hung storage is reported by storage-answers, and the checks that read it a
   t.same(idsOf(results, 'problem'), ['storage-answers']);
   t.ok(idsOf(results, 'skipped').includes('data-set'));
   t.same(idsOf(results, 'unknown'), []);
+});
+
+test('name resolution is unknown if its queries ran out of time', async (t) => {
+  const resolving = { why: 'no time', failure: new Failure('timeout', 'no time') };
+  t.same(idsOf(checked({ ...(await goodFacts()), resolving }), 'unknown'), ['names-resolution']);
 });
 
 test('the record of a node that has left the cluster is ignored', async (t) => {

@@ -66,6 +66,29 @@ test('no DNS loop is reported while resolv.conf lacks the virtual address', asyn
   t.strictSame((await resolvingFacts(ip, site, [], soon()))?.loops, []);
 });
 
+/** Queries are answered in this order, and not at all afterwards. */
+function withAnswers(t: Test, ...answers: (string | undefined)[]) {
+  machine(t, { files: { '/etc/named.conf': '' } });
+  return t.mockRequire<typeof Resolving>('../../../../lib/site/facts/resolving', {
+    '../../../../lib/host/network/service-requests': { ...requests, primaryServerOf: async () => answers.shift() },
+  }).resolvingFacts;
+}
+
+test('a resolver that gives no answer is at fault while named answers', async (t) => {
+  const resolvingFacts = withAnswers(t, 'mn.xl.test', undefined, 'mn.xl.test');
+  t.equal((await resolvingFacts(ip, site, [], soon()))?.reachesNamed, false);
+});
+
+test('it is not blamed if named no longer answers either', async (t) => {
+  await t.rejects(withAnswers(t, 'mn.xl.test')(ip, site, [], soon()), { id: 'timeout' });
+});
+
+test('silence means that no name server runs only if there was time to wait', async (t) => {
+  const resolvingFacts = withAnswers(t);
+  t.equal(await resolvingFacts(ip, site, [], soon()), undefined);
+  await t.rejects(resolvingFacts(ip, site, [], Deadline.in(0)), { id: 'timeout' });
+});
+
 test('the plan reads site.forwarders if named.conf will be generated', async (t) => {
   const { loopWarnings } = withDnsmasq(t, { files: { '/etc/named.conf': '' } });
   await startUnit('xcatd', soon());
