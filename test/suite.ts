@@ -132,9 +132,6 @@ const longestFirst: readonly string[] = [
   'conformance/vip',
 ];
 
-/** The time limit of a file whose nodes are guests. */
-export const guestFileSeconds = 5400;
-
 /** Files whose nodes are guests run only when they are named, as `make test-kernel` does. */
 export function usesGuests(file: string): boolean {
   return file.startsWith('kernel/');

@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { check } from './findings';
 import { defineImage, provision } from './netboot';
 import { Site } from './site';
 
 // The virtual address and name of a running pair on PostgreSQL are changed in place.
-setFileTimeout(1_800_000);
 
 const limit = { timeoutMs: 600_000 };
 const [oldIp, newIp] = ['10.88.0.100', '10.88.0.101'];

@@ -1,6 +1,6 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import { type Test, teardown, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { ComputeNodes } from '../compute-node';
 import { bootQemuNode, ensureQemuImage } from '../compute-node/qemu';
@@ -19,7 +19,6 @@ import { firstSurvey, type Survey, survey } from './survey';
 // A production site adopts xcatha and later removes it. After each step its compute nodes boot and its manual changes are intact, without
 // any manual step in between. With LAB_XCAT and LAB_QEMU=1, one compute node is a virtual machine. The profile is el8.
 const withQemu = Boolean(process.env.LAB_QEMU);
-setFileTimeout(withQemu ? 3_600_000 : 1_200_000);
 
 /** `network` is 0 for the first network and 1 for the second. */
 const computeNodes = [

@@ -1,9 +1,8 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { check } from './findings';
 import { Site } from './site';
 
 // A new cluster has no fencing device, so Pacemaker does not start the storage that the set-up is to copy the data to.
-setFileTimeout(900_000);
 
 const directory = '/srv/xcat';
 const parameters = Object.entries({ device: '/shared/disk', directory, fstype: 'none', options: 'bind' });

@@ -9,7 +9,6 @@ import { freshSite, type } from './restore';
 import type { Site } from './site';
 
 // The example playbook of docs/ansible. Ansible is this machine's, and runs in the network of the lab's client.
-tap.setTimeout(1_500_000);
 
 const home = tap.testdir();
 const configFile = '/etc/xcatha.conf';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { siteChoices } from '../campaign/campaign';
 import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
@@ -8,7 +8,6 @@ import { haveFencingRefused, seeConflicts, testRandomFaults } from './random-fau
 import { Site } from './site';
 
 // The management node recovers unattended from transient faults, and a permanent one waits for the administrator.
-setFileTimeout(1_800_000);
 
 const limitMs = 240_000;
 

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { goconserver } from '../conformance/services/standins';
 import type { LabNode } from '../lab';
 import { addPackages } from '../lab/extra-packages';
@@ -8,7 +8,6 @@ import { check } from './findings';
 import { Site } from './site';
 
 // goconserver on a pair, from the first makegocons to the removal. The real server runs if LAB_XCAT has it.
-setFileTimeout(1_700_000);
 
 const limit = { timeoutMs: patienceMs };
 const rotationFile = '/etc/logrotate.d/goconserver';

@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { check } from './findings';
 import { Site } from './site';
 
 // Databases that the set-up must refuse, and database faults on a running pair.
-setFileTimeout(1_800_000);
 
 const postgresqlWal = '/var/lib/postgresql/15/main/pg_wal';
 const mariadbSettings = '/etc/mysql/conf.d/site.cnf';

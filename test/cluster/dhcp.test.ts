@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { type LabNode, secondNetwork } from '../lab';
 import { getLease, type Lease, namesOnly, renewLease } from './dhcp-client';
@@ -7,7 +7,6 @@ import { invocations } from './replacement';
 import { Site } from './site';
 
 // ISC dhcpd on hosts that route for their nodes, and whose provisioning network is on bridges with different names. network.test.ts has Kea.
-setFileTimeout(900_000);
 
 const cn1 = '52:54:00:00:00:11';
 const stranger = '52:54:00:aa:00:01';

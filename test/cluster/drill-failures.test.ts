@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { collectMail, commandsOfGuide, drill, hasConstraint, isBackHome, mails, signalledDrill } from './drill';
 import { Site } from './site';
 
 // Drills that do not pass, on a pair with Kea.
-setFileTimeout(1_700_000);
 
 let site: Site;
 let home: LabNode;

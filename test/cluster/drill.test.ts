@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import {
@@ -14,7 +14,6 @@ import {
 import { Site } from './site';
 
 // xcatha-failover --drill, with the mail alert and the metrics set up by the guide's own commands.
-setFileTimeout(1_700_000);
 
 const metricsDirectory = '/var/lib/prometheus/node-exporter';
 

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { ComputeNodes } from '../compute-node';
 import { type LabNode, secondNetwork } from '../lab';
 import { waitFor } from '../lab/processes';
@@ -8,7 +8,6 @@ import { defineImage, provision } from './netboot';
 import { Site } from './site';
 
 // Further virtual addresses, from the set-up to the removal. With site.dnsinterfaces, the real xCAT has named listen on listed addresses only.
-setFileTimeout(1_800_000);
 
 const { vip: second } = secondNetwork;
 const six = 'fd00:88::100';

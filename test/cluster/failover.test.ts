@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { blockedScenarios } from './blocked';
@@ -10,7 +10,6 @@ import { Roles } from './roles';
 import { members, Site } from './site';
 
 // check, status and xcatha-failover on a running pair, including interrupted and failed moves, and moves without Pacemaker.
-setFileTimeout(2_600_000);
 
 let site: Site;
 let roles: Roles;

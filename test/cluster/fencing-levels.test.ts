@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';
 import { Site } from './site';
 
 // fence-xcatha powers nothing off, so its consent must never be all that a fencing level consists of.
-setFileTimeout(900_000);
 
 let site: Site;
 let active: LabNode;

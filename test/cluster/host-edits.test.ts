@@ -8,7 +8,6 @@ import { freshSite, limit } from './restore';
 import type { Site } from './site';
 
 // A lived-in site gets a second host. What only the first one has is named before any move.
-tap.setTimeout(1_500_000);
 
 let site: Site;
 let mn1: LabNode;

@@ -9,7 +9,6 @@ import { freshSite, limit, type } from './restore';
 import type { Site } from './site';
 
 // A pair as the quick start sets it up, with the real fence_ipmilan. fence_lab stands in for a PDU.
-tap.setTimeout(1_800_000);
 
 let site: Site;
 let bmcs: Bmcs;

@@ -1,9 +1,7 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { blockedScenarios } from './blocked';
 import { lifecycleTests } from './life';
 
 // Pacemaker 3 and crmsh 5. Their differences affect the set-up, moves and the rejoining of a failed node.
-setFileTimeout(1_500_000);
 
 lifecycleTests({
   profile: 'debian13',

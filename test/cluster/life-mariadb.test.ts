@@ -1,9 +1,6 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { interruptsOnHungServer, refusesExistingAccount, rollsBackFailedCopy } from './early';
 import { lifecycleTests } from './life';
 import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
-
-setFileTimeout(1_700_000);
 
 lifecycleTests({
   engine: 'mariadb',

@@ -1,8 +1,5 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { refusesExistingAccount, rollsBackFailedCopy } from './early';
 import { lifecycleTests } from './life';
-
-setFileTimeout(1_500_000);
 
 lifecycleTests({
   engine: 'postgresql',

@@ -1,10 +1,8 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { lifecycleTests } from './life';
 import { labZone } from './lived-in';
 import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
 
 // Red Hat's units and paths, with pcs and without crmsh. Its default pg_hba.conf allows no password login, even from localhost.
-setFileTimeout(1_700_000);
 
 let originalTables = '';
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -12,7 +12,6 @@ import { Observer } from './observer';
 import { Site } from './site';
 
 // Failures of DNS or DHCP must not interrupt xCAT, and vice versa. The DHCP server is Kea.
-setFileTimeout(900_000);
 
 /** Where Debian's name server keeps zones that change. */
 const zones = '/var/lib/bind';

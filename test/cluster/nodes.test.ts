@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { problemsOf } from './findings';
 import { Site } from './site';
 
 // Adding nodes with --nodes, one at a time.
-setFileTimeout(900_000);
 
 test('a node can be added to --nodes later', async (t) => {
   const site = await Site.fresh('nodes-added', (line) => t.comment(line));

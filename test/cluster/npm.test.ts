@@ -1,7 +1,7 @@
 import { copyFileSync, cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as setFileTimeout, teardown, test } from 'tap';
+import { teardown, test } from 'tap';
 import { release } from '../../lib/release';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
@@ -10,7 +10,6 @@ import { problemsOf } from './findings';
 import { Site } from './site';
 
 // A pair that is installed with npm: mn1 from the tarball of `npm pack`, mn2 from a git URL, which gives the committed sources.
-setFileTimeout(1_800_000);
 
 const limit = { timeoutMs: 300_000 };
 const scratch = mkdtempSync(join(tmpdir(), 'xcatha-npm-'));

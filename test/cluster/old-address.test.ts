@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { ComputeNodes } from '../compute-node';
 import type { LabNode } from '../lab';
 import { waitFor } from '../lab/processes';
@@ -8,7 +8,6 @@ import { Site } from './site';
 import { firstSurvey, type Survey, secondaryLearns, survey } from './survey';
 
 // The first route of docs/guide/adopting.md: the address and name that xCAT has always had become the virtual ones.
-setFileTimeout(1_200_000);
 
 let site: Site;
 let nodes: ComputeNodes;

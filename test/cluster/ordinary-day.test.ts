@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import { type Test, teardown, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
 import { waitFor, waitUntil } from '../lab/processes';
@@ -12,7 +12,6 @@ import { Site } from './site';
 
 // What works on a single host works on the pair, and a mistake disrupts no more than it would there. Each row runs before the set-up and
 // after it. ROWS=new-hosts,dhcpd-typo selects rows.
-setFileTimeout(3_600_000);
 const rows = selectRows(process.env.ROWS, Boolean(process.env.LAB_XCAT));
 
 /** The exit code of a row's command, and the units that were stopped or restarted before its repair. */

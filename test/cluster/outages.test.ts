@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { generousMs } from './client';
@@ -8,7 +8,6 @@ import { namesOf } from './names';
 import { Site } from './site';
 
 // Routine work that must not cause an outage: stopping Pacemaker or rebooting at a bad moment, a typo in a parameter, a removed package.
-setFileTimeout(1_700_000);
 
 const limitMs = 240_000;
 const engine = engineNames.find((name) => name === process.env.DATABASE) ?? 'postgresql';

@@ -1,12 +1,10 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { mainPid } from './main-pid';
 import { Site } from './site';
 
 // A site's own paths and units: --share and --unit.
-
-setFileTimeout(1_800_000);
 
 let site: Site;
 let mn1: LabNode;

@@ -1,14 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';
 import { Site } from './site';
 
 // Planned moves with pcs on Pacemaker 3.0, with the shared directory on a disk that is named by its label.
-setFileTimeout(1_200_000);
 
 const tag = 'LABEL=xcat\\040data';
 const limit = { timeoutMs: 240_000 };

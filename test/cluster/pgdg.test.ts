@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { installPgdg } from '../lab/pgdg';
 import { problemsOf } from './findings';
@@ -6,7 +6,6 @@ import { removeAndServeAlone, tablesOf } from './removal';
 import { Site } from './site';
 
 // A Red Hat site with PostgreSQL from the PGDG packages, in two versions, and with BIND in a chroot.
-setFileTimeout(1_200_000);
 
 const units = ['postgresql-13', 'postgresql-15'];
 

@@ -1,12 +1,11 @@
 import { dirname } from 'node:path';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check, problemsOf } from './findings';
 import { Site } from './site';
 
 // A site whose xCAT uses other directories and ports than the usual ones.
-setFileTimeout(1_500_000);
 
 const bindConfig = '/etc/site-dns/named.conf';
 const settings = {

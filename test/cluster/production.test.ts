@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { runInLostSession } from './lost-session';
 import { Site } from './site';
 
 // A large management node is set up on a file system that the cluster mounts. No data may be lost or altered.
-setFileTimeout(900_000);
 
 const nodeCount = 10_000;
 const limit = { timeoutMs: 300_000 };

@@ -1,4 +1,3 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
 import { generousMs } from './client';
@@ -7,8 +6,6 @@ import { quickStart } from './guide';
 import { quickStartTests } from './quick-start';
 import { follow } from './quick-start-steps';
 import { limit, type } from './restore';
-
-setFileTimeout(1_700_000);
 
 const password = 'of-hacluster\n';
 

@@ -1,12 +1,9 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import type { LabNode } from '../lab';
 import { clusterOf } from '../lab/cluster';
 import { quickStart } from './guide';
 import { quickStartTests } from './quick-start';
 import { createCluster, follow } from './quick-start-steps';
 import { type } from './restore';
-
-setFileTimeout(1_700_000);
 
 const waitOnline = '/usr/lib/systemd/systemd-networkd-wait-online';
 

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import type { EngineName } from './engine';
@@ -113,7 +113,6 @@ async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode
 }
 
 export function readinessTests(engine: EngineName): void {
-  setFileTimeout(1_700_000);
   let site: Site;
   let active: LabNode;
   let passive: LabNode;

@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { siteChoices } from '../campaign/campaign';
 import { network } from '../lab/network';
 import { waitForPing } from './quick-start-steps';
 import { Site } from './site';
 
 // Cases in which Pacemaker's own records are wrong and stay wrong. They run on Pacemaker 3, which has all of them.
-setFileTimeout(900_000);
 
 let site: Site;
 

@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { check } from './findings';
 import { Site } from './site';
 
 // Tables and boot files that name the first host: in the set-up, later on the running pair, and in the removal.
-setFileTimeout(1_200_000);
 
 const limit = { timeoutMs: 300_000 };
 const [own, vip] = ['10.88.0.1', '10.88.0.100'];

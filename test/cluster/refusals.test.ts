@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { wholeSnapshot } from './picture';
@@ -6,7 +6,6 @@ import { clearSharedData } from './removal';
 import { Site } from './site';
 
 // What xcatha-setup must refuse. Each refusal has its own message and leaves the node unchanged.
-setFileTimeout(1_700_000);
 
 let site: Site;
 let node: LabNode;

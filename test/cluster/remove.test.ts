@@ -1,9 +1,7 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { ownSnapshot, wholeSnapshot } from './picture';
 import { Site } from './site';
-
-setFileTimeout(900_000);
 
 let site: Site;
 let before: Map<string, string>;

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import {
   invocations,
@@ -14,7 +14,6 @@ import {
 import { Site } from './site';
 
 // A host with a new name and address replaces mn2, on PostgreSQL and on storage that both nodes have mounted.
-setFileTimeout(900_000);
 
 const limit = { timeoutMs: 300_000 };
 

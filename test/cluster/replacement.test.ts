@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { propertySetXml } from '../../lib/cluster/property-set';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -9,7 +9,6 @@ import { Site } from './site';
 import { firstSurvey, survey } from './survey';
 
 // A host is replaced under its old name, where only the active node has the shared disk mounted. Then the disk is lost.
-setFileTimeout(1_700_000);
 
 const limit = { timeoutMs: 300_000 };
 const disk = '/shared/disk';

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { waitUntil } from '../lab/processes';
 import {
   assertRestored,
@@ -12,7 +12,6 @@ import {
 } from './restore';
 
 // The cluster mounts a device on one node at a time. It gets a new file system, and the restore runs where that is mounted.
-setFileTimeout(1_500_000);
 
 const disk = '/shared/disk';
 const directory = '/srv/xcat';

@@ -1,6 +1,6 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { generousMs } from './client';
 import { problemsOf } from './findings';
 import { addAccount, addOwnResources, liveIn } from './lived-in';
@@ -18,7 +18,6 @@ import { Site } from './site';
 import { firstSurvey, survey } from './survey';
 
 // Both hosts are lost with the storage. Later the storage is lost again, and all that is left is a dumpxCATdb.
-setFileTimeout(1_800_000);
 
 const choices = { engine: 'postgresql', movedBy: 'setup', words: ['--prefer', 'mn1'] } as const;
 

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import {
   assertRestored,
@@ -12,7 +12,6 @@ import {
 import { secretSightings } from './secrets';
 
 // Restored on the first node, whose own server still has xCAT's tables from before the set-up.
-setFileTimeout(1_500_000);
 
 function psql(node: LabNode, ...statements: string[]): Promise<string> {
   const commands = statements.flatMap((statement) => ['-c', statement]);

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';
@@ -21,7 +21,6 @@ import type { Site } from './site';
 import { firstSurvey, survey } from './survey';
 
 // The shared storage of a pair on SQLite is lost, and restored on the second node, whose own certificates and keys are different ones.
-setFileTimeout(1_500_000);
 
 const backup = ['xcatha-setup', 'backup', backups];
 const restore = ['xcatha-setup', 'restore', backups];

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import { type Test, teardown, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { type LabNode, secondNetwork } from '../lab';
 import { check } from './findings';
@@ -8,7 +8,6 @@ import { Site } from './site';
 import { firstSurvey, type Survey, survey } from './survey';
 
 // A lived-in pair adds paths, units and an address, and retires them again.
-setFileTimeout(1_800_000);
 
 const limit = { timeoutMs: 600_000 };
 const { vip: address } = secondNetwork;

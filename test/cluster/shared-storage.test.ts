@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -11,7 +11,6 @@ import { Site } from './site';
 // Trouble with the shared storage, on one pair: writes before a power cut, mounts below the data, a full disk, and a node that stops
 // while its storage hangs.
 // PostgreSQL on ext4 is the hardest case for a full disk: root can fill blocks that the server's account may not use.
-setFileTimeout(1_800_000);
 
 const limit = { timeoutMs: 300_000 };
 const directory = '/srv/xcat';

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { defineComputeNodes } from '../bench/compute-nodes';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -6,7 +6,6 @@ import { Roles } from './roles';
 import { Site } from './site';
 
 // A site of 10,000 compute nodes: the next management node knows all of them, and the former one none.
-setFileTimeout(1_800_000);
 
 const count = 10_000;
 

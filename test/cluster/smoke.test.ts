@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import { type Test, teardown, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { problemsOf } from './findings';
@@ -8,7 +8,6 @@ import { Site } from './site';
 import { Writer } from './writer';
 
 // The one pair of `make test`. Keep it short: further cases belong in the other files.
-setFileTimeout(1_200_000);
 
 const timeoutMs = 300_000;
 

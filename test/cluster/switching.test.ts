@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, teardown, test } from 'tap';
+import { teardown, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { writeThroughout } from './meanwhile';
 import { Site } from './site';
 
 // People and jobs write to /install while the first node is set up, rolled back and removed.
-setFileTimeout(1_200_000);
 
 const limit = { timeoutMs: 400_000 };
 let site: Site;

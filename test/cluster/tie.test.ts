@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { killAgent } from '../campaign/agents';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
@@ -7,7 +7,6 @@ import { check } from './findings';
 import { Site } from './site';
 
 // Which node is fenced in a split cluster, with the fencing that xcatha-setup registers. Also covers --prefer and a second address.
-setFileTimeout(1_800_000);
 
 let site: Site;
 let active: LabNode;

@@ -8,7 +8,6 @@ import { freshSite, limit } from './restore';
 import type { Site } from './site';
 
 // An Ubuntu site before xCAT 2.18. Its unit for ISC dhcpd has the name of Debian's, and another form. Kea is installed, and stays unused.
-tap.setTimeout(1_500_000);
 
 const unit = 'isc-dhcp-server';
 let site: Site;

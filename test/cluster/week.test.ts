@@ -1,9 +1,7 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { engineNames } from './engine';
 import { weekTests } from './week';
 
 // WEEK_DATABASE names another database for it.
-setFileTimeout(1_800_000);
 
 const engine = engineNames.find((name) => name === process.env.WEEK_DATABASE) ?? 'mariadb';
 weekTests({ engine, ...(engine === 'sqlite' ? {} : { movedBy: 'setup' as const }) });

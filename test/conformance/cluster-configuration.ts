@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { ProfileName } from '../lab';
 import { testFormats } from './cluster-formats';
 import { clusterLab, type Shells } from './cluster-node';
@@ -7,7 +7,6 @@ import { testFenceValues } from './fence-values';
 
 /** Tests the cluster configuration with a distribution's crmsh and pcs. */
 export function testConfiguration(profile: ProfileName, shells: Shells): void {
-  setFileTimeout(1_700_000);
   test(`on ${profile}`, async (t) => {
     const lab = await clusterLab(`cluster-${profile}`, (line) => t.comment(line), profile);
     t.teardown(() => lab.down());

@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { agentNode, setUpAnew, setupWords, sharedDirectory, succeeds } from './agent-node';
 import { metadata, testersOn } from './ocf-tester';
 import { type Deployment, defaultDeployment, subjectsOn } from './subjects';
 
 // The OCF contract with Debian 13's ocf-tester, schemas, shells and PostgreSQL. Parameter validation is not repeated here.
-setFileTimeout(1_800_000);
 
 const lab = agentNode('contract-debian13', { setUp: true, clusterStays: true, profile: 'debian13' });
 const onPostgresql: Deployment = { engine: 'postgresql', attach: 'bind', directory: `${sharedDirectory}-postgresql` };

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import type { Parameter } from '../../lib/ocf/parameters';
 import { wholeSnapshot } from '../cluster/picture';
 import { type AgentNode, agentDirectory, agentNode, ends, runtimes, succeeds } from './agent-node';
@@ -6,7 +6,6 @@ import { metadata, testersOn } from './ocf-tester';
 import { defaultDeployment, type Subject, subjectsOn } from './subjects';
 
 // The contract of every agent: OCF RA API 1.1, ocf-tester, and the shells that read the meta-data.
-setFileTimeout(1_800_000);
 
 const subjects = subjectsOn(defaultDeployment);
 const names = subjects.map(({ name }) => name);

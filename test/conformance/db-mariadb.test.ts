@@ -1,7 +1,4 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { testServer } from './server-life';
-
-setFileTimeout(1_500_000);
 
 testServer(
   {

@@ -1,10 +1,8 @@
-import { setTimeout as setFileTimeout, type Test } from 'tap';
+import type { Test } from 'tap';
 import { waitUntil } from '../lab/processes';
 import { type AgentNode, succeeds } from './agent-node';
 import { testServer } from './server-life';
 import type { ServerUnderTest } from './servers/stage';
-
-setFileTimeout(1_500_000);
 
 const parameters = { database: 'postgresql' };
 

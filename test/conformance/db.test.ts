@@ -1,11 +1,9 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { type AgentNode, agentNode, casesOf, ends, runtimes, succeeds } from './agent-node';
 import { DeadStorage } from './dead-storage';
 import { fault } from './faults';
 import { mountData, mounted } from './shareddata/stage';
 import { stuckProcesses } from './sickstorage';
-
-setFileTimeout(900_000);
 
 const agent = 'xcat-db';
 const data = { directory: mounted };

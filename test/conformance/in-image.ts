@@ -14,7 +14,6 @@ const enter = `mount -t tmpfs scratch "$1"; cd "$1"; mkdir upper work root
 
 /** Runs a compiled test of this directory with the programs of a profile's image, and no daemons. The image is not changed. */
 export function testInImage(profile: ProfileName, file: string, timeoutMs: number): void {
-  tap.setTimeout(timeoutMs);
   tap.test(`${file} on ${profile}`, { timeout: timeoutMs }, async (t) => {
     const image = await ensureImage(profiles[profile], { log: (line) => t.comment(line) });
     const words = [t.testdir(), image, sourceTree, realpathSync(process.execPath), join(__dirname, `${file}.js`)];

@@ -1,4 +1,3 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { carried } from './services/carried';
 import { choice } from './services/choice';
 import { knowledge } from './services/knowledge';
@@ -6,6 +5,5 @@ import { nfsExports } from './services/nfs';
 import { testServices } from './services/stage';
 
 // xcat-services and what its daemons serve: names, keys, DNS and DHCP data, consoles and exports.
-setFileTimeout(1_800_000);
 
 testServices('services-data', { ...carried, ...knowledge, ...choice, ...nfsExports });

@@ -1,4 +1,3 @@
-import { setTimeout as setFileTimeout } from 'tap';
 import { bootFiles } from './services/boot-files';
 import { life } from './services/life';
 import { ownership } from './services/ownership';
@@ -6,6 +5,5 @@ import { testServices } from './services/stage';
 import { daemon } from './services/xcatd';
 
 // xcat-services and the daemons that it runs.
-setFileTimeout(1_800_000);
 
 testServices('services', { ...life, ...daemon, ...bootFiles, ...ownership });

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { agentNode, casesOf, ends, runtimes } from './agent-node';
 import {
   allOrNone,
@@ -18,8 +18,6 @@ import { fullWithoutReserve, mountsBelow } from './shareddata/limits';
 import { lostOwner, otherOwner } from './shareddata/owner';
 import { agent, data, localSnapshot, mountData, type Scene, storageChildren, unmountData } from './shareddata/stage';
 import { deadStorage, directoryRenamed, directoryUnmounted, readOnlyStorage } from './shareddata/storage';
-
-setFileTimeout(1_200_000);
 
 /** The cases, each of which leaves the node's disk as it found it. */
 const cases: Readonly<Record<string, (t: Test, scene: Scene) => Promise<void>>> = {

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { namesSnapshot, treeSnapshot } from '../cluster/picture';
 import type { FaultAction } from '../faults/table';
 import { waitUntil } from '../lab/processes';
@@ -7,8 +7,6 @@ import { fault } from './faults';
 import { mounted } from './shareddata/stage';
 import { stuckProcesses } from './sickstorage';
 import { type Storage, storages } from './storages';
-
-setFileTimeout(1_800_000);
 
 /** The group, in its order. */
 const members = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-services'] as const;

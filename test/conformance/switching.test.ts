@@ -4,7 +4,6 @@ import { ensurePrograms } from '../lab/prerequisites';
 import { shortDirectory } from '../unit/steps/switch/support';
 
 const timeout = 300_000;
-tap.setTimeout(timeout);
 
 // The mounts of these tests end with their namespace.
 tap.test('paths are switched and copied among real mounts', { timeout }, async (t) => {

@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, type Test } from 'tap';
+import type { Test } from 'tap';
 import { type AgentNode, ends, type Parameters, succeeds } from './agent-node';
 import { ip, ip6, placesOf, vip, vip6, vipTests } from './vip-node';
 
 // Interface selection, and addresses that are already configured. This kernel has no VLAN, bond or dummy interfaces, so macvlan and bridge
 // interfaces with such names stand in. The agent sees the same: a name, and a link state that follows another interface.
-setFileTimeout(1_800_000);
 
 vipTests('vip-addresses', {
   'an IPv6 address goes on the interface of its network': connectedNetwork,

@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, type Test } from 'tap';
+import type { Test } from 'tap';
 import { addPackages } from '../lab/extra-packages';
 import { waitFor } from '../lab/processes';
 import { type AgentNode, type CallResult, ends, type Parameters, succeeds } from './agent-node';
 import { ip, ip6, placesOf, vip, vip6, vipTests, withOtherHost } from './vip-node';
 
 // Another host has the address (RA #913).
-setFileTimeout(1_800_000);
 
 vipTests('vip-conflicts', {
   'an address that another host answers for is refused': takenAddress,

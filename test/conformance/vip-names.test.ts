@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, type Test } from 'tap';
+import type { Test } from 'tap';
 import { addPackages } from '../lab/extra-packages';
 import { waitUntil } from '../lab/processes';
 import { type AgentNode, ends, succeeds } from './agent-node';
 import { ip, nameFiles, placesOf, vip, vipTests } from './vip-node';
 
 // The files and programs by which a node resolves names, as sites have them.
-setFileTimeout(1_800_000);
 
 vipTests('vip-names', {
   'unusual name resolution files work, and are restored byte for byte': oddFiles,

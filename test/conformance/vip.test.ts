@@ -1,9 +1,7 @@
-import { setTimeout as setFileTimeout, type Test } from 'tap';
+import type { Test } from 'tap';
 import { waitUntil } from '../lab/processes';
 import { type AgentNode, ends, type Parameters, succeeds } from './agent-node';
 import { ip, ip6, nameFiles, placesOf, vip, vip6, vipTests } from './vip-node';
-
-setFileTimeout(1_800_000);
 
 vipTests('vip', {
   'start adds the address, its names and the host name, and stop restores the node': startAndStop,

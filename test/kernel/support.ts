@@ -1,12 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { setTimeout as setFileTimeout, type Test } from 'tap';
+import type { Test } from 'tap';
 import { Site, type SiteChoices } from '../cluster/site';
 import { guestDisks, type Lab, type LabNode } from '../lab';
-import { guestFileSeconds } from '../suite';
 
 // Helpers for the scenarios on guests.
-
-setFileTimeout(guestFileSeconds * 1000);
 
 export interface GuestChoices extends Omit<SiteChoices, 'kernel' | 'profile'> {
   /**

@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { checkDaemon, type Daemon, holds } from './daemons';
 import { Lab } from './index';
 import { testDown } from './life';
@@ -44,7 +44,6 @@ const daemons: readonly Daemon[] = [
   },
   { unit: 'mariadb', ask: ['mariadb', '-Ne', 'select @@datadir'], answer: /^\/var\/lib\/mysql\/$/m },
 ];
-setFileTimeout(1_800_000);
 
 test('Debian 13: two nodes with quorum and fencing', async (t) => {
   lab = await Lab.up({ name: 'debian13-selftest', profile: 'debian13', log: (line) => t.comment(line) });

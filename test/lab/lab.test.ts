@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { Lab, standInForNfs } from './index';
 import { testDown, testLife } from './life';
 import { findInit, powerOff, powerOn } from './machine';
@@ -16,7 +16,6 @@ const name = 'selftest';
 const fileBegan = Math.floor(Date.now() / 1000);
 
 let lab: Lab;
-setFileTimeout(1_800_000);
 
 test('a lab comes up: two nodes that see each other, with quorum and fencing', async (t) => {
   const xcathaTree = t.testdir({ lib: { laid: { over: 'text' } }, opt: { laid: { over: 'text' } } });

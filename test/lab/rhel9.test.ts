@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { checkDaemon, type Daemon, holds } from './daemons';
 import { Lab } from './index';
 import { testDown } from './life';
 
 // What the profile promises is there: names, paths and daemons as RHEL 9 has them. A minute, and two more the first time.
 let lab: Lab;
-setFileTimeout(1_800_000);
 
 const debianUnits = [
   ...['isc-dhcp-server', 'bind9', 'named-resolvconf', 'apache2', 'chrony', 'conserver-server', 'kea-dhcp4-server'],

@@ -1,13 +1,12 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { Lab, type LabNode } from '../lab';
 import { ensurePrograms } from '../lab/prerequisites';
 import { makePackage, run } from './made';
 
 // The packages of `make deb` and `make rpm`: their contents, and their effect on a clean node.
-setFileTimeout(1_800_000);
 
 const agents = ['xcat-vip', 'xcat-shareddata', 'xcat-db', 'xcat-services'];
 const commands = ['xcatha-setup', 'xcatha-failover'];

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { fetchedPackage } from '../lab/extra-packages';
 import { run } from '../lab/host';
 import { projectRoot } from '../lab/paths';
 import { sampleMetrics } from '../unit/cli/metrics-samples';
 
 // The metrics and the example rules, as Prometheus's own tool judges them.
-setFileTimeout(900_000);
 
 test('promtool accepts the metrics and the rules, and the rules fire when they should', async (t) => {
   // Only unpacked: installing Debian's package would start a Prometheus server.

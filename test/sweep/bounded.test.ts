@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { agentNode } from '../conformance/agent-node';
 import { sweptDatabase } from './databases';
 import { resultLine, summary } from './report';
@@ -8,7 +8,6 @@ import type { Subject } from './subjects';
 import type { Result } from './sweep';
 
 // The sweep in minutes. `make sweep` covers more points.
-setFileTimeout(1_800_000);
 
 /** A sample of points across each action. It is smaller for xcat-services, whose start takes seconds. */
 function extentOf({ agent }: Subject): Extent {

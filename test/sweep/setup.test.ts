@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { invocations } from '../cluster/replacement';
 import { Site } from '../cluster/site';
 import { FirstNode, limit, type SweepTarget } from './ground';
@@ -10,7 +10,6 @@ import type { Extent } from './strikes';
 import type { Result } from './sweep';
 
 // The sweep of the set-up in minutes: a few points, spread over its whole length. The whole of it is `make sweep FULL=1 AGENT=setup`.
-setFileTimeout(2_400_000);
 
 const some: Extent = { points: 'each', atMost: 2, restartEvery: 1 };
 const at = (also: RegExp): Extent => ({ ...some, atMost: 0, also });

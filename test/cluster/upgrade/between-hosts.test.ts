@@ -1,12 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import { makePackage } from '../../packaging/made';
 import { releasePackage } from '../../packaging/releases';
 import { problemsOf } from '../findings';
 import { Site } from '../site';
-
-setFileTimeout(900_000);
 
 const limit = { timeoutMs: 300_000 };
 

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as setFileTimeout, type Test, teardown, test } from 'tap';
+import { type Test, teardown, test } from 'tap';
 import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { makePackage } from '../../packaging/made';
@@ -13,7 +13,6 @@ const limitMs = 300_000;
 
 /** A pair that a release has set up is upgraded one node at a time, and used at each stage. */
 export function upgradeFrom(release: Release, choices: SiteChoices): void {
-  setFileTimeout(1_800_000);
   let site: Site;
   let mn1: LabNode;
   let mn2: LabNode;

@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { Lab, LabNode } from '../../lab';
 import { waitFor, waitUntil } from '../../lab/processes';
 import { bringUpRecordedNode, xcat } from './support';
 
 // The stand-in's daemon starts, stops and fails like the real one (recordings 10-*-systemctl-show, 14, 17, 18, 19, 79).
-setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

@@ -1,10 +1,9 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { Lab, LabNode } from '../../lab';
 import { failing, quiet } from './recorded';
 import { bringUpRecordedNode, replay, xcat } from './support';
 
 // The stand-in reacts to faults like the real xCAT (recordings 36, 51 to 57, 72 to 75). The node is repaired between the tests.
-setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

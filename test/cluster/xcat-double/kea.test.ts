@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { Lab, LabNode } from '../../lab';
 import { offeredAddress } from '../../lab/daemons';
 import { failing, quiet } from './recorded';
@@ -6,7 +6,6 @@ import { bringUpRecordedNode, defineNode, replay, xcat } from './support';
 
 // makedhcp with Kea and ISC dhcpd on one node, selected by site.dhcpbackend. The expectations come from xCAT's source, not from recordings.
 // Each test continues from the previous one's state.
-setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

@@ -1,11 +1,10 @@
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { builtTrees, databasePassword, Lab, type LabNode, moveToDatabaseServer, type ServerEngine } from '../../lab';
 import { failing, quiet } from './recorded';
 import { replay } from './support';
 
 // moveToDatabaseServer leaves a node as it is after an administrator's pgsqlsetup or mysqlsetup under the virtual address
 // (recordings 62 and 77). A node for each engine.
-setFileTimeout(1_800_000);
 let lab: Lab;
 
 test('two nodes boot with the stand-in installed', async (t) => {

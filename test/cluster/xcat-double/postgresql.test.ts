@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { Lab, LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { failing, quiet } from './recorded';
@@ -8,7 +8,6 @@ import { bringUpRecordedNode, replay } from './support';
 
 // The stand-in migrates to PostgreSQL and then behaves like the real xCAT (recordings 20 to 28, 78). One node for the
 // whole file: each test goes on where the one before it ended.
-setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

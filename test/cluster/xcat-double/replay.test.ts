@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { Lab, LabNode } from '../../lab';
 import { down, strangers } from './recorded-down';
 import { reading } from './recorded-reading';
@@ -8,7 +8,6 @@ import { bringUpRecordedNode, replay, xcat } from './support';
 
 // The stand-in gives the recorded answers of the real xCAT. One node for the whole file: each test goes on where the one before
 // it ended, in the order of the recording.
-setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

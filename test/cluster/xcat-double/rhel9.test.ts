@@ -1,4 +1,4 @@
-import { setTimeout as setFileTimeout, test } from 'tap';
+import { test } from 'tap';
 import type { Lab, LabNode } from '../../lab';
 import { offeredAddress } from '../../lab/daemons';
 import { waitUntil } from '../../lab/processes';
@@ -6,7 +6,6 @@ import { failing, quiet } from './recorded';
 import { bringUpRecordedNode, defineNode, replay } from './support';
 
 // The double on a node that looks like RHEL 9: the same commands, other files and units. One node for the whole file.
-setFileTimeout(1_800_000);
 let lab: Lab;
 let node: LabNode;
 

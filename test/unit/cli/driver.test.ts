@@ -3,11 +3,9 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { setTimeout as setFileTimeout, type Test, test } from 'tap';
+import { type Test, test } from 'tap';
 import { shellWord } from '../../../lib/host/programs/shell-word';
 import { waitUntil } from '../../lab/processes';
-
-setFileTimeout(600_000);
 
 const undisturbed = 'children: 0,0; interrupted: false\nfinished\n';
 /** script(1) gives the command a terminal, which hangs up when script is killed. */
