@@ -77,7 +77,7 @@ async function ask(command: string, args: readonly string[], deadline: Deadline)
     throw new Failure('xcatd-hung', 'xcatd does not answer a request: it hangs (its main process, or its database)');
   }
   if (lastWork) throw new Failure('xcatd-busy', busyText(lastWork));
-  const silence = `xcatd does not answer a request in the ${seconds} s that were left`;
+  const silence = `xcatd did not answer a request in the ${seconds} s that were left`;
   throw new Failure('xcatd-hung', `${silence}: it hangs, or this host is overloaded`);
 }
 
