@@ -1,7 +1,7 @@
 import type { Database, DatabaseContext } from '../lib/database/database';
 import { unitProblem } from '../lib/host/programs/unit-files';
 import { ResourceMemory } from '../lib/host/run-state';
-import { waitingForLeases } from '../lib/host/storage/storage';
+import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
@@ -32,6 +32,7 @@ const parameters = {
     shortdesc: 'time limit of a health query',
     longdesc: 'How long one query of a start or monitor may take. The queries only read.',
   },
+  stall_timeout: stallTimeout,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -64,7 +65,7 @@ const memory = new ResourceMemory<{ readonly database: string }>('db', definitio
 
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: { start: waitingForLeases(start), stop, monitor },
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor }),
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {

@@ -1,4 +1,4 @@
-import { waitingForLeases } from '../lib/host/storage/storage';
+import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
@@ -73,6 +73,7 @@ const parameters = {
     shortdesc: 'database engine that xcatd must be using',
     longdesc: `xCAT's database: ${databaseEngines.join(', ')}. xcatd also starts on empty local tables, and its clients return 0 all the same; start and monitor therefore compare the engine that xcatd reports with this one.`,
   },
+  stall_timeout: stallTimeout,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -100,7 +101,7 @@ type Values = ParameterValues<typeof parameters>;
 
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: { start: waitingForLeases(start), stop, monitor },
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor }),
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {

@@ -1,5 +1,5 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
-import { waitingForLeases } from '../lib/host/storage/storage';
+import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
 import { durationMs } from '../lib/ocf/duration';
@@ -61,6 +61,7 @@ const parameters = {
     longdesc:
       "Without fencing: how long the heartbeat of another owner must stay unchanged, by this node's clock, before start takes the data over. With fencing, start requires instead that the other node has been fenced, has rebooted or has flushed its writes; otherwise it asks Pacemaker to fence that node, and fails. Set 30s or more: the monitor writes the heartbeat every 10 s, and busy storage may take another 15 s.",
   },
+  stall_timeout: stallTimeout,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -86,7 +87,7 @@ type Values = ParameterValues<typeof parameters>;
 
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: { start: waitingForLeases(start), stop, monitor, validate },
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate }),
 };
 
 /** Rejects a shared directory that lies inside one of the paths to attach. */

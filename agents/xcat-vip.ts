@@ -2,6 +2,7 @@ import { hostNameProblem } from '../lib/host/names/hostname';
 import { ownNameOf } from '../lib/host/names/name-service';
 import { interfaceProblem } from '../lib/host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ip-address';
+import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { attempt, Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
@@ -109,6 +110,7 @@ both nodes, or set this to false.`,
     longdesc:
       'Whether stop ends the TCP connections that are open at the address (ss -K), so that clients notice at once and connect to the next management node, instead of waiting for an answer. It needs kernel support (CONFIG_INET_DIAG_DESTROY); without it a warning is logged.',
   },
+  stall_timeout: stallTimeout,
 } as const satisfies ParameterTable;
 
 export const definition: AgentDefinition<typeof parameters> = {
@@ -132,7 +134,10 @@ nameserver, host names looked up in files first. Stop undoes these changes. If a
 
 type Values = ParameterValues<typeof parameters>;
 
-export const agent: Agent<typeof parameters> = { definition, actions: { start, stop, monitor, validate } };
+export const agent: Agent<typeof parameters> = {
+  definition,
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate }),
+};
 
 function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
   const problem = netmask === undefined ? undefined : netmaskProblem(netmask, familyOf(ip));

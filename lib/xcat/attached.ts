@@ -4,7 +4,7 @@ import { bootId, ResourceMemory } from '../host/run-state';
 import { type Attachment, notAttached } from '../host/storage/attachment';
 import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
 import { replacementAt } from '../host/storage/replacement';
-import { sharedStorage } from '../host/storage/storage';
+import { sharedStorage, stuckChild } from '../host/storage/storage';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -108,6 +108,11 @@ export function namesOfPath(path: string): string[] {
 /** All attached paths and their places on the shared directory. */
 export function attachedPlaces(): string[] {
   return currentAttachments().flatMap(({ path, source }) => [path, source]);
+}
+
+/** Whether a request of any action still waits for the shared storage. That explains a daemon's standstill, and xcat-shareddata times it. */
+export function isStorageWaiting(): boolean {
+  return attachedSets().some(({ directory }) => stuckChild(directory) !== undefined);
 }
 
 /** Whether every attached shared directory answers promptly; true if none is attached. */

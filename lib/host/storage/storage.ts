@@ -8,7 +8,7 @@ import { type ChildResult, runChild } from '../programs/child';
 import { asIdentity, identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
 import { selfCommand } from '../programs/self';
 import { forget, recall, remember, remembersWithPrefix } from '../run-state';
-import type { StartAction } from './delays';
+import { runningAction } from '../standstill';
 import { type Mount, mountOf, readMounts } from './mounts';
 import type { ChildRequest } from './storage-child';
 
@@ -101,23 +101,9 @@ function failureOf(directory: string, error: string): Failure {
   return new Failure('storage-full', `no space is left in ${directory} (${error}); free some there`);
 }
 
-let starter: StartAction | undefined;
-
-/** Wraps an agent's start action: while it runs, a request that an NFSv4 server delays is waited for beyond its limit (delays.ts). */
-export function waitingForLeases<Values, Context extends StartAction>(
-  start: (values: Values, context: Context) => Promise<void>,
-): typeof start {
-  return (values, context) => {
-    starter = context;
-    return start(values, context).finally(() => {
-      starter = undefined;
-    });
-  };
-}
-
-/** Whether such a start is running, and the path is on NFSv4. */
+/** Whether an agent's start is running, and the path is on NFSv4. */
 export function waitsForLeasesOn(path: string): boolean {
-  return starter !== undefined && nfs4MountOf(path) !== undefined;
+  return runningAction()?.name === 'start' && nfs4MountOf(path) !== undefined;
 }
 
 export function nfs4MountOf(path: string): Mount | undefined {
@@ -141,6 +127,7 @@ async function boundedChild(
   // On NFSv4, the second half of the timeout is also used to test whether the server is responsive.
   const overtime = async (exited: Promise<unknown>) => {
     const { awaitSlowRequest } = await import('./delays.js');
+    const starter = runningAction()?.name === 'start' ? runningAction() : undefined;
     isDelayed = mount !== undefined && (await awaitSlowRequest({ mount, subject, exited, limit, deadline }, starter));
   };
   const answer = await (mount ? runChild(command, input, ms / 2, overtime) : runChild(command, input, ms));

@@ -4,11 +4,12 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
+import { withStallTimeout } from '../../../../lib/host/standstill';
 import { leaseWaits } from '../../../../lib/host/storage/delays';
 import { awaitDatabaseFiles, recallDelegations } from '../../../../lib/host/storage/delegations';
 import { readMounts } from '../../../../lib/host/storage/mounts';
 import { leaseSeconds, nfsVersion, returnedDelegations } from '../../../../lib/host/storage/nfs-statistics';
-import { sharedStorage, stuckChild, toolFor, waitingForLeases } from '../../../../lib/host/storage/storage';
+import { sharedStorage, stuckChild, toolFor } from '../../../../lib/host/storage/storage';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { Failure } from '../../../../lib/ocf/failure';
 import { noLog } from '../../../../lib/ocf/log';
@@ -51,7 +52,10 @@ function fixture(t: Test, type = 'nfs4') {
     /** From now on the write that tests the server fails. */
     breakServer: () => mounts.splice(1, 0, `2 1 0:9 / ${escaped}/file/below rw - nfs4 nas:/ rw`),
     inStart: (work: () => Promise<unknown>) =>
-      waitingForLeases(async () => void (await work()))({}, { instance: 'xcat-db', log }),
+      withStallTimeout({ start: async () => void (await work()) }).start(
+        { stall_timeout: 120_000 },
+        { instance: 'xcat-db', log },
+      ),
   };
 }
 

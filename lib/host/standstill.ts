@@ -1,0 +1,111 @@
+import { readFileSync } from 'node:fs';
+import type { ActionContext, AgentActions } from '../ocf/agent';
+import { durationMs } from '../ocf/duration';
+import { attempt } from '../ocf/failure';
+import type { Parameter, ParameterTable } from '../ocf/parameters';
+import { uptimeSeconds } from './clock';
+import { withFields } from './files/json';
+import { forget, recall, remember } from './run-state';
+
+// Slow is not dead (docs/design.md, rule 28). A request without an answer is a failure only after a standstill of `stall_timeout`. That is
+// a parameter rather than the monitor's timeout: a monitor that waited so long could report nothing, and would hold up the resource's other
+// operations. So the standstill is timed here, across actions.
+
+const defaultSeconds = 120;
+
+/** The parameter `stall_timeout`, which every agent has. */
+export const stallTimeout = {
+  type: 'duration',
+  default: `${defaultSeconds}s`,
+  reloadable: true,
+  shortdesc: 'how long a standstill may last',
+  longdesc:
+    'How long the shared storage, the database or a service may go without an answer or any other progress before the resource fails. Until then it is only degraded. Keep the timeouts of start and stop at least 60 s longer. A dead process, a missing port or an I/O error fails at once.',
+  check: (text) => ((durationMs(text) ?? 0) >= 1000 ? undefined : 'must be 1s or more'),
+} as const satisfies Parameter;
+
+/** The action of an agent that this process runs. */
+export interface RunningAction extends Pick<ActionContext, 'instance' | 'log'> {
+  readonly name: 'start' | 'stop' | 'monitor';
+  readonly stallTimeoutMs: number;
+}
+
+let running: RunningAction | undefined;
+
+/** Wraps an agent's actions, so that every wait within them knows the action and its `stall_timeout`. */
+export function withStallTimeout<T extends ParameterTable & { readonly stall_timeout: typeof stallTimeout }>(
+  actions: AgentActions<T>,
+): AgentActions<T> {
+  const wrap =
+    <Values, Result>(
+      name: RunningAction['name'],
+      action: (values: Values, context: ActionContext) => Promise<Result>,
+    ) =>
+    (values: Values, context: ActionContext) => {
+      const stallTimeoutMs = (values as { readonly stall_timeout: number }).stall_timeout;
+      running = { name, stallTimeoutMs, instance: context.instance, log: context.log };
+      return action(values, context).finally(() => {
+        running = undefined;
+      });
+    };
+  const { start, stop, monitor } = actions;
+  return { ...actions, start: wrap('start', start), stop: wrap('stop', stop), monitor: wrap('monitor', monitor) };
+}
+
+/** Undefined in a command or a daemon. */
+export function runningAction(): RunningAction | undefined {
+  return running;
+}
+
+/** The running action's `stall_timeout`, or else the default. */
+export function stallTimeoutMs(): number {
+  return running?.stallTimeoutMs ?? defaultSeconds * 1000;
+}
+
+export interface Standstill {
+  readonly seconds: number;
+  /** It has lasted for `stall_timeout`, and so is a failure. */
+  readonly isTooLong: boolean;
+}
+
+/** When a subject was first and last seen with this progress, in seconds after boot. */
+interface Sightings {
+  readonly progress: string;
+  readonly first: number;
+  readonly last: number;
+}
+
+/** What happened in a longer gap between two sightings is unknown, in seconds. */
+const longestGap = 600;
+
+/**
+ * Records that `subject` has left a request unanswered, and returns how long it has stood still. `progress` is any text that changes when
+ * the subject works or is restarted, which begins the standstill anew. The caller has seen it unchanged for `quietSeconds`. Never throws.
+ */
+export function noteStandstill(subject: string, progress: string, quietSeconds = 0): Standstill {
+  const last = uptimeSeconds();
+  const known = withFields<Sightings>(recall(recordOf(subject)), {
+    progress: 'string',
+    first: 'number',
+    last: 'number',
+  });
+  const first = known?.progress === progress && last - known.last < longestGap ? known.first : last - quietSeconds;
+  attempt(() => remember(recordOf(subject), { progress, first, last } satisfies Sightings));
+  return { seconds: Math.round(last - first), isTooLong: (last - first) * 1000 >= stallTimeoutMs() };
+}
+
+/** For when `subject` has answered or was stopped. Never throws. */
+export function endStandstill(subject: string): void {
+  if (recall(recordOf(subject)) !== undefined) attempt(() => forget(recordOf(subject)));
+}
+
+function recordOf(subject: string): string {
+  return `standstill+${subject}`;
+}
+
+/** The load of this host, for the reason of a wait: "load 31.2, 14 in I/O wait". */
+export function measuredLoad(): string {
+  const [load] = readFileSync('/proc/loadavg', 'utf8').split(' ');
+  const blocked = /^procs_blocked (\d+)/m.exec(readFileSync('/proc/stat', 'utf8'))?.[1];
+  return `load ${Number(load).toFixed(1)}, ${blocked} in I/O wait`;
+}
