@@ -138,5 +138,5 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
 /** Whether the database is unresponsive, which would explain why xcatd does not answer. */
 async function isDatabaseSilent(engine: DatabaseEngine, { deadline, log }: ActionContext): Promise<boolean> {
   const { databaseFor } = await import('../lib/database/engines.js');
-  return databaseFor(engine).isSilent({ deadline, log, statementTimeoutMs: 2000 });
+  return (await databaseFor(engine).whyWaiting({ deadline, log, statementTimeoutMs: 2000 }))?.id === 'xcatd-waits';
 }

@@ -9,7 +9,7 @@ import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/u
 import { ResourceMemory } from '../host/run-state';
 import { sharedStorage } from '../host/storage/storage';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { Failure, messageOf, type Problem } from '../ocf/failure';
 import {
   attachedPlaces,
   namesOfPath,
@@ -44,7 +44,7 @@ export function databaseServer(kind: ServerKind): Database {
     start: (context) => start(kind, context),
     stop: (context) => stop(kind, context),
     check: (context) => check(kind, context),
-    isSilent: (context) => isSilent(kind, context),
+    whyWaiting: (context) => whyWaiting(kind, context),
     checkDeeply: (context) => checkDeeply(kind, context),
     version: kind.version,
     bootUnits: kind.bootUnits,
@@ -259,13 +259,15 @@ async function check(kind: ServerKind, { resource, deadline }: DatabaseContext):
   return undefined;
 }
 
-async function isSilent(kind: ServerKind, context: DatabaseContext): Promise<boolean> {
+async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
   try {
     const answer = await querySiteTable(kind, await xcatConnection(context.deadline), context);
-    return !answer.ok && answer.id === 'db-silent';
+    return !answer.ok && answer.id === 'db-silent'
+      ? { id: 'xcatd-waits', message: `xcatd waits for ${answer.text}` }
+      : undefined;
   } catch {
     // The storage or the client program is missing, which says nothing about the server.
-    return false;
+    return undefined;
   }
 }
 

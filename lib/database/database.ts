@@ -1,5 +1,6 @@
 import type { Deadline } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
+import type { Problem } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 
 /** What an engine needs to know about the current action. */
@@ -33,8 +34,11 @@ export interface Database {
   stop(context: DatabaseContext): Promise<void>;
   /** A cheap check that the database is up, for the regular monitor. */
   check(context: DatabaseContext): Promise<Degradation | undefined>;
-  /** Whether the database fails to answer at the address that xCAT uses. Never throws because of what it finds. */
-  isSilent(context: DatabaseContext): Promise<boolean>;
+  /**
+   * Why xCAT would wait for the database: `xcatd-waits` if it does not answer at xCAT's address, or `db-locked` with the session that
+   * others wait for. The message is a whole exit reason. Takes at most two queries. Never throws.
+   */
+  whyWaiting(context: DatabaseContext): Promise<Problem | undefined>;
   /** Checks the data itself, for the monitor at depth 10. */
   checkDeeply(context: DatabaseContext): Promise<Degradation | undefined>;
   /**

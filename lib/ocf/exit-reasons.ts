@@ -88,6 +88,7 @@ const table = {
   'db-not-on-vip': permanent,
   'db-hung': transient,
   'db-silent': transient,
+  'db-locked': degraded,
   'db-starting': transient,
   'db-connections': transient,
   'db-access': permanent,

@@ -31,7 +31,7 @@ export const sqlite: Database = {
     return undefined;
   },
 
-  isSilent: async () => false,
+  whyWaiting: async () => undefined,
 
   async checkDeeply(context) {
     await requireTables(context);
