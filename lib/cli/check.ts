@@ -75,11 +75,13 @@ function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[
   const line = `  ${coloured(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
   if (!hasFound(result) && shown !== 'evidence') return [line];
   const label = state === 'ok' ? 'note: ' : 'to do:';
+  // A command is indented, and does not share its line with the label.
+  const advice = adviceLines[0]?.startsWith(' ') ? ['run:', ...adviceLines] : adviceLines;
   return [
     line,
     ...(evidence ? [`           found: ${evidence}`] : []),
     ...(shown === 'found' ? [] : details.map((text) => `                  ${text}`)),
-    ...adviceLines.map((text, at) => `           ${at === 0 ? label : '      '} ${text}`),
+    ...advice.map((text, at) => `           ${at === 0 ? label : '      '} ${text}`),
   ];
 }
 

@@ -1,4 +1,5 @@
 import { isInstalled } from '../host/programs/run';
+import { shellWord } from '../host/programs/shell-word';
 
 /** The two shells that administrators use to manage a cluster. */
 export type ClusterShell = 'crm' | 'pcs';
@@ -38,8 +39,8 @@ export type Action = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof 
 /** What to do about a finding: an action, a manual step or explanation, or a sequence of these. */
 export type Remedy = Part | readonly Part[];
 
-/** A command line that is the same with either shell. Earlier releases cannot read it in a readiness verdict. */
-interface Command {
+/** A command line that is the same with either shell. Releases before 0.5.0 cannot read it in a readiness verdict. */
+export interface Command {
   readonly command: string;
 }
 
@@ -100,18 +101,31 @@ export function joinRemedies(remedies: readonly Remedy[], separator: string): Re
   return remedies.flatMap((one, at) => (at === 0 ? [one] : [separator, one]).flat());
 }
 
-/** A remedy as one line, with its actions as commands of one shell. */
+/** A command that may be pasted much later, or elsewhere. Unless the shell command `test` succeeds, it only prints `otherwise`, and fails. */
+export function guarded(test: string, command: string, otherwise: string): Command {
+  return { command: `if ${test}; then ${command}; else echo ${shellWord(`not done: ${otherwise}`)}; false; fi` };
+}
+
+/** A shell command that succeeds only on `node`. The host name does not tell, because the active node has the virtual one. */
+export function isNodeTest(node: string): string {
+  return `[ "$(crm_node --name)" = ${shellWord(node)} ]`;
+}
+
+export function onlyOnNode(node: string, command: string): Command {
+  return guarded(isNodeTest(node), command, `this is for ${node}`);
+}
+
+/** A remedy as one line, for JSON, logs and exit reasons, with its actions as commands of one shell. */
 export function remedyText(given: Remedy, shell: ClusterShell = localClusterShell()): string {
   return partsOf(given)
     .map((part) => (typeof part === 'string' ? part : commandsOf(part, shell).join(' and ')))
     .join('');
 }
 
-/** Like remedyText, but if there are several commands, each is on an indented line of its own, ready to paste. */
+/** A remedy for the terminal. Each command is on an indented line of its own, ready to paste; only a single action stays in its sentence. */
 export function remedyLines(given: Remedy, shell: ClusterShell = localClusterShell()): string[] {
   const lines: string[] = [];
   let text = '';
-  let count = 0;
   for (const part of partsOf(given)) {
     if (typeof part === 'string') {
       text += part;
@@ -119,10 +133,15 @@ export function remedyLines(given: Remedy, shell: ClusterShell = localClusterShe
     }
     const own = commandsOf(part, shell);
     lines.push(...proseLine(text).map((line) => `${line}:`), ...own.map((command) => `  ${command}`));
-    count += own.length;
     text = '';
   }
-  return count > 1 ? [...lines, ...proseLine(text)] : [remedyText(given, shell)].filter(Boolean);
+  return isSentence(given, shell) ? [remedyText(given, shell)].filter(Boolean) : [...lines, ...proseLine(text)];
+}
+
+/** Whether a remedy has no command, or only that of one action. */
+export function isSentence(given: Remedy, shell: ClusterShell = localClusterShell()): boolean {
+  const steps = partsOf(given).filter((part) => typeof part !== 'string');
+  return !steps.some((step) => 'command' in step) && steps.flatMap((step) => commandsOf(step, shell)).length <= 1;
 }
 
 /** The text between two commands, without the punctuation that joined it to them. None if it only says that one follows the other. */

@@ -10,7 +10,7 @@ import { clusterAtRest, queryCib } from '../pacemaker/access';
 import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
 import { forecastMove } from '../site/facts/forecast';
-import { findingText } from '../site/finding';
+import { findingMessage } from '../site/finding';
 import { nodeFinding } from '../site/rules/takeover-obstacles';
 import { runStage } from '../steps/runner';
 import {
@@ -73,7 +73,7 @@ export async function planWithPacemaker(
     await clearLeftovers(work);
     const now = await move(found, own, targets, work);
     const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
-    for (const finding of findings) work.show.warn(findingText(finding));
+    for (const finding of findings) work.show.warn(findingMessage(finding));
     requireCleanMove(situation, now);
     return activeNodeText(node, now);
   };
@@ -97,7 +97,7 @@ async function readinessWarnings(
   deadline: Deadline,
 ): Promise<string[]> {
   const ofTargets = (await readReadiness(found, deadline)).filter(({ node }) => targets.includes(node));
-  return ofTargets.flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingText(reason)}`));
+  return ofTargets.flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingMessage(reason)}`));
 }
 
 /**
@@ -178,7 +178,7 @@ export function waitingText(situation: Situation): string {
 
 /** The nodes whose fencing holds up every move, with what to do about it. */
 function unfencedTexts({ nodes }: Situation): string[] {
-  return nodes.flatMap((node) => (node.unclean && nodeFinding(node.name, node)) || []).map((one) => findingText(one));
+  return nodes.flatMap((node) => (node.unclean && nodeFinding(node.name, node)) || []).map(findingMessage);
 }
 
 /** Explains why the group did not reach its target, with the exit reasons of the actions that have failed since `before`. */

@@ -10,7 +10,7 @@ import { running } from '../services/running';
 import { chooseServices, requestedServices } from '../services/selection';
 import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../site/fact';
 import { ownSite } from '../site/facts/site-table';
-import { type Finding, findingLines, listText, ok, warning } from '../site/finding';
+import { type Finding, findingMessage, listText, ok, warning } from '../site/finding';
 import { type Check, check, type SiteQuestions, settingsOrSkip } from '../site/site';
 import { unknownSite } from '../xcat/client';
 import type { ServicePort } from './messages';
@@ -59,7 +59,7 @@ export const firewallCheck: Check<FirewallFacts> = check(
 /** The same for the set-up's plan. */
 export async function firewallWarnings(site: Site, deadline: Deadline): Promise<string[]> {
   const firewalld = await firewallQuestions(site, deadline).firewalld();
-  return valueIfKnown(firewalld)?.blocked.length ? [findingLines(firewallFinding({ firewalld })).join('\n')] : [];
+  return valueIfKnown(firewalld)?.blocked.length ? [findingMessage(firewallFinding({ firewalld }))] : [];
 }
 
 function firewallFinding({ firewalld }: FirewallFacts): Finding {

@@ -39,7 +39,7 @@ import { clusterAddresses } from '../site/facts/host-addresses';
 import type { StorageFacts } from '../site/facts/shared-directory';
 import { usefulTools } from '../site/facts/tools';
 import { versionsHere } from '../site/facts/versions';
-import { type Finding, findingText, isProblem, listText } from '../site/finding';
+import { type Finding, findingMessage, isProblem, listText } from '../site/finding';
 import { Journal } from '../site/journal';
 import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
@@ -302,7 +302,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     set: manifest?.set ?? journal.set,
     hold: new OwnerLease(directory, node, log),
     warnings: [
-      ...findings.flatMap((one) => (one?.remedy ? [findingText(one)] : [])),
+      ...findings.flatMap((one) => (one?.remedy ? [findingMessage(one)] : [])),
       ...(await firewallWarnings(site, survey.deadline)),
       ...host.fencingWarnings,
       ...extras.warnings,

@@ -1,4 +1,4 @@
-import { type ClusterShell, joinRemedies, type Remedy, remedyLines, remedyText } from '../cluster/remedy';
+import { type ClusterShell, isSentence, joinRemedies, type Remedy, remedyLines, remedyText } from '../cluster/remedy';
 
 /**
  * From best to worst. `skipped`: the rule does not apply to this node now. `unknown`: its facts are not available. `warning`: the
@@ -55,11 +55,15 @@ export function findingText({ evidence, remedy }: Pick<Finding, 'evidence' | 're
   return remedy ? `${evidence}: ${remedyText(remedy, shell)}` : evidence;
 }
 
-/** Like findingText, but several commands are each on a line of their own. */
+/** Like findingText, but for the terminal: see remedyLines. */
 export function findingLines({ evidence, remedy = '' }: Pick<Finding, 'evidence' | 'remedy'>): string[] {
-  const lines = remedyLines(remedy);
-  if (lines.length <= 1) return [findingText({ evidence, remedy })];
-  return [`${evidence}:`, ...lines.map((line) => `  ${line}`)];
+  if (isSentence(remedy)) return [findingText({ evidence, remedy })];
+  return [`${evidence}:`, ...remedyLines(remedy).map((line) => `  ${line}`)];
+}
+
+/** The lines of a finding as one warning or refusal. Nothing may be appended to it, since it may end with a command. */
+export function findingMessage(finding: Pick<Finding, 'evidence' | 'remedy'>): string {
+  return findingLines(finding).join('\n');
 }
 
 /** Formats a list as "a, b and c". */

@@ -1,11 +1,11 @@
-import { type Finding, findingText } from './finding';
+import { type Finding, findingMessage } from './finding';
 
-/** The set-up cannot begin: nothing was changed. Each problem is one sentence that says what is wrong and what to do. */
+/** The set-up cannot begin: nothing was changed. Each problem says what is wrong and what to do. */
 export class Refusal extends Error {
   readonly problems: readonly string[];
 
   constructor(reasons: readonly (Finding | string)[]) {
-    const problems = reasons.map((reason) => (typeof reason === 'string' ? reason : findingText(reason)));
+    const problems = reasons.map((reason) => (typeof reason === 'string' ? reason : findingMessage(reason)));
     super(problems.join('; '));
     this.problems = problems;
     this.name = 'Refusal';

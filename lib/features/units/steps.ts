@@ -7,7 +7,7 @@ import { readLocalUnits, type Starters, startersOf } from '../../host/programs/u
 import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { findingText, listText } from '../../site/finding';
+import { findingMessage, listText } from '../../site/finding';
 import { Journal } from '../../site/journal';
 import { savedProgress } from '../../site/removal-progress';
 import { foreignStarters } from '../../site/rules/unit-starters';
@@ -55,7 +55,7 @@ export const units: Step<UnitsMemo> = {
     // systemd may still know links that the interrupted run has removed.
     if (context.journal.entry('units')?.state === 'begun') return StepPlan.todo('finish disabling them');
     const { starters, running } = await survey(context);
-    const problems = starters.flatMap(foreignStarters).map((finding) => findingText(finding));
+    const problems = starters.flatMap(foreignStarters).map(findingMessage);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     // On the first node, the step "data" stops them.
     const isStoppedHere = context.manifest || context.journal.isDone('data');

@@ -7,8 +7,9 @@ import {
   synclistFinding,
   takeoverFileFinding,
 } from './file-findings';
+import { ownCopyFinding } from './own-copy-finding';
 import type { Pair } from './pair';
-import { forwardingFinding, jobFinding, ownCopyFinding, routeFinding, timeFinding } from './state-findings';
+import { forwardingFinding, jobFinding, routeFinding, timeFinding } from './state-findings';
 
 /** One respect in which two hosts are compared. `judge` may throw NotApplicable. */
 export interface HostComparison {

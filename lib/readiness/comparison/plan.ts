@@ -1,7 +1,7 @@
 import { remedyText } from '../../cluster/remedy';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { type Finding, findingText } from '../../site/finding';
+import { findingMessage } from '../../site/finding';
 import { obstacleFindings } from './checks';
 import { comparisons, findingsOf } from './comparisons';
 import { readPeers } from './facts';
@@ -11,7 +11,6 @@ import { pairOf } from './pair';
 import { unguardedFindings } from './state-findings';
 
 const limitMs = 45_000;
-const lineOf = (finding: Finding) => findingText(finding);
 
 /** A host that is about to be set up. */
 interface Newcomer {
@@ -30,7 +29,7 @@ export interface PlanRemarks {
 
 /** What the plan says of a new host's jobs, and of its differences from the host that is set up. Changes nothing, and never throws. */
 export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
-  const alone = (...notes: string[]) => ({ warnings: unguardedFindings(ownJobs(host)).map(lineOf), notes });
+  const alone = (...notes: string[]) => ({ warnings: unguardedFindings(ownJobs(host)).map(findingMessage), notes });
   if (!host.isLater) return alone();
   const later = 'run xcatha-setup check after the set-up';
   try {
@@ -40,7 +39,7 @@ export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
     const peers = others.filter((one) => 'listing' in one);
     const peer = peers.find(({ listing }) => listing.isActive) ?? peers[0];
     if (!key || !peer) {
-      const obstacles = obstacleFindings(key !== undefined, others).map(lineOf);
+      const obstacles = obstacleFindings(key !== undefined, others).map(findingMessage);
       return obstacles.length > 0 ? alone(...obstacles) : alone(`no other host has listed its files yet: ${later}`);
     }
     const { listing } = await measure({ isActive: false, scope: peer.listing.scope }, key, {}, deadline);
@@ -50,8 +49,8 @@ export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
     );
     const unread = pair.scope.tables ? [] : [`what xCAT's tables name is not compared yet: ${later}`];
     return {
-      warnings: findings.filter(({ severity }) => severity === 'warning').map(lineOf),
-      notes: [...findings.filter(({ severity }) => severity !== 'warning').map(lineOf), ...unread],
+      warnings: findings.filter(({ severity }) => severity === 'warning').map(findingMessage),
+      notes: [...findings.filter(({ severity }) => severity !== 'warning').map(findingMessage), ...unread],
     };
   } catch (error) {
     return alone(`the hosts could not be compared (${messageOf(error)}): ${later}`);

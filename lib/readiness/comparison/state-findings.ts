@@ -1,18 +1,16 @@
 import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { type Route, routeTo } from '../../host/network/routes';
-import { shellWord } from '../../host/programs/shell-word';
 import { timeConfigFiles } from '../../services/ntp/time-config';
 import { NotApplicable } from '../../site/fact';
-import { type Finding, listText, mergeFindings, ok, sampleText, warning } from '../../site/finding';
+import { type Finding, mergeFindings, ok, sampleText, warning } from '../../site/finding';
 import type { Job } from './jobs';
 import type { Host } from './listing';
 import { routeLimit } from './measure';
-import { writtenList } from './own-copy';
 import { ifIntended, type Pair } from './pair';
 import { ignoreFile } from './places';
 import { type Edit, omission } from './schedules';
 
-// What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, jobs, and hidden writes.
+// What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, and jobs.
 
 const namedJobs = 10;
 
@@ -140,24 +138,4 @@ export function jobFinding({ own, other, isExempt }: Pair): Finding {
     ...found(rest, 'if a job belongs to the management node, install it on all nodes'),
     severity: warnings.length > 0 ? 'warning' : 'ok',
   });
-}
-
-export function ownCopyFinding({ own, other, activeNode }: Pair): Finding {
-  const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
-    if (!ownCopy || node === activeNode) return [];
-    const { files, count, isSearched, gap } = ownCopy;
-    const gaps: Finding[] = gap ? [{ severity: 'unknown', evidence: `on ${node}, ${gap}` }] : [];
-    if (count === 0)
-      return [
-        isSearched ? ok(`nothing on ${node}`) : { severity: 'skipped', evidence: `${node} is still searching` },
-        ...gaps,
-      ];
-    const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
-    const sources = count > files.length ? `--from0 --files-from=${writtenList} /` : files.map(shellWord).join(' ');
-    const command = `rsync -aR --no-implied-dirs --update --backup --remove-source-files ${sources} ${activeNode ?? 'ACTIVE-NODE'}:/`;
-    const advice = `the shared data does not have these writes; on ${node}, bring them over: ${command}; what remains is older than the shared file: compare the two`;
-    return [warning(`written to the own copy of ${node}: ${names}`, advice), ...gaps];
-  });
-  if (findings.length === 0) throw new NotApplicable('no passive node has reported yet');
-  return mergeFindings(...findings);
 }

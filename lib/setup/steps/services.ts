@@ -54,7 +54,7 @@ import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../
 import { chooseServices, type ServiceInstance, withChosenDhcp } from '../../services/selection';
 import { roleOwnedUnits } from '../../services/unit-settings';
 import { starterFacts } from '../../site/facts/unit-starters';
-import { findingText } from '../../site/finding';
+import { findingMessage } from '../../site/finding';
 import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
 import { savedProgress } from '../../site/removal-progress';
 import { managedUnitStarters } from '../../site/rules/unit-starters';
@@ -446,5 +446,5 @@ async function startStandalone(
 /** What could start the units of xcat-services and xcat-db outside the cluster, one sentence each. */
 async function managedUnitProblems({ database, units: all }: SetupContext): Promise<string[]> {
   const { managed } = await starterFacts(database, all, Deadline.in(limitMs));
-  return managed.flatMap(managedUnitStarters).map((finding) => findingText(finding));
+  return managed.flatMap(managedUnitStarters).map(findingMessage);
 }

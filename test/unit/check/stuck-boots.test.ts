@@ -55,7 +55,7 @@ test('check and status name the stuck nodes with the command, and the exit code 
     evidence: /^3 nodes have not advanced since the outage that ended 2026-.* \(2 powering-on, 1 netbooting\)$/,
     advice: /^reset them, unless nodestat shows sshd: rpower 'cn\[1-2\],cn4' boot$/,
   });
-  t.match(text, /\ncompute nodes +3 nodes have not advanced .*: rpower 'cn\[1-2\],cn4' boot\n$/);
+  t.match(text, /\ncompute nodes +3 nodes have not advanced .*:\n +reset them.*:\n +rpower 'cn\[1-2\],cn4' boot\n$/);
   t.hasStrict(json, { toReset: ['cn1', 'cn2', 'cn4'], toInspect: [] });
   t.equal(code, 0);
 });

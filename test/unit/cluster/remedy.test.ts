@@ -1,5 +1,8 @@
+import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
-import { remedy, remedyLines, remedyText } from '../../../lib/cluster/remedy';
+import { onlyOnNode, remedy, remedyLines, remedyText } from '../../../lib/cluster/remedy';
+import { warning } from '../../../lib/site/finding';
+import { Refusal } from '../../../lib/site/refusal';
 
 test('advice with several commands prints each on its own line, without punctuation', async (t) => {
   const advice = remedy`move it here first (${{ move: 'fs' }}, and when it has arrived ${{ clear: 'fs' }}, then ${{ command: 'sync' }}); never mount it (by hand)`;
@@ -23,7 +26,27 @@ test('an action that needs several pcs commands lists them all', async (t) => {
   t.equal(remedyText(levels, 'pcs'), 'pcs stonith level add 1 mn1 a b and pcs stonith level add 2 mn1 c');
 });
 
-test('a single command stays in its sentence', async (t) => {
+test('a command line stands alone on its line, also in a refusal, even if it is the only one', async (t) => {
+  const advice = remedy`copy it: ${{ command: 'cp a b' }}; then compare`;
+  t.strictSame(remedyLines(advice), ['copy it:', '  cp a b', 'then compare']);
+  t.strictSame(new Refusal([warning('b is old', advice)]).problems, [
+    'b is old:\n  copy it:\n    cp a b\n  then compare',
+  ]);
+  t.strictSame(new Refusal([warning('b is old', { command: 'cp a b' })]).problems, ['b is old:\n    cp a b']);
+});
+
+test('a command for one node fails on another, and without an answer of the cluster, and says so', async (t) => {
+  const pasted = (answer: string) => {
+    const script = `crm_node() { ${answer}; }\n${onlyOnNode('mn2', 'echo done').command}`;
+    const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
+    return [status, stdout];
+  };
+  t.strictSame(pasted('echo mn2'), [0, 'done\n']);
+  for (const answer of ['echo mn1', 'echo mn22', 'false'])
+    t.strictSame(pasted(answer), [1, 'not done: this is for mn2\n'], answer);
+});
+
+test('a single action stays in its sentence', async (t) => {
   t.strictSame(remedyLines(remedy`fix it, then ${{ cleanup: 'a' }}`, 'pcs'), ['fix it, then pcs resource cleanup a']);
   t.strictSame(remedyLines('', 'pcs'), []);
 });
