@@ -48,11 +48,6 @@ export function stalledMicroseconds(group: string): number {
   return Number(/^full .* total=(\d+)/m.exec(readGroupFile(group, 'cpu.pressure'))?.[1] ?? 0);
 }
 
-/** The processor time that a group has used. 0 without the group. */
-export function usedMicroseconds(group: string): number {
-  return Number(/^usage_usec (\d+)/m.exec(readGroupFile(group, 'cpu.stat'))?.[1] ?? 0);
-}
-
 let firstMountPoint: string | undefined;
 
 function readGroupFile(group: string, file: string): string {

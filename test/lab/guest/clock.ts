@@ -1,22 +1,18 @@
 import { openSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { stalledMicroseconds, usedMicroseconds } from '../cgroup';
+import { stalledMicroseconds } from '../cgroup';
 import { run } from '../host';
 import { type InstanceRecord, instanceDirectory, machineNames } from '../instance';
 import { labFile } from '../paths';
 import { guestOf } from './hardware';
 
-// A guest computes many times more slowly than a real node, and on a busy host it gets only a fraction of a core. The timeouts of xcatha,
-// corosync and DRBD would expire on healthy nodes. So the guests of a lab share a clock that leaves out the time in which one of them waits
-// for a processor, and most of the time in which it computes.
+// On a busy host a guest gets a fraction of a core, and the timeouts of xcatha, corosync and DRBD would expire on healthy nodes. So the
+// guests of a lab share a clock that leaves out the time in which one of them waits for a processor.
 
 const sampleMs = 200;
 
 /** Even on an overloaded host, this part of the time passes. */
 const leastSpeed = 0.1;
-
-/** The part of a guest's processor time that passes on the clock. */
-const computingSpeed = 0.25;
 
 const library = (lab: string) => join(instanceDirectory(lab), 'clock.so');
 /** One 64-bit count of nanoseconds, which the guests have mapped. */
@@ -36,13 +32,12 @@ export function clockVariables(lab: string): string[] {
 export function keepClock(lab: InstanceRecord): void {
   const file = openSync(counter(lab.name), 'r+');
   const groups = machineNames(lab).map((name) => guestOf(lab, name).group);
-  const lostBy = (group: string) => stalledMicroseconds(group) + usedMicroseconds(group) * (1 - computingSpeed);
-  const sample = () => ({ atMs: performance.now(), losses: groups.map(lostBy) });
+  const sample = () => ({ atMs: performance.now(), stalls: groups.map(stalledMicroseconds) });
   let last = sample();
   let stolenMs = 0;
   setInterval(() => {
     const now = sample();
-    const longestMs = Math.max(0, ...now.losses.map((loss, index) => loss - (last.losses[index] ?? 0))) / 1000;
+    const longestMs = Math.max(0, ...now.stalls.map((stall, index) => stall - (last.stalls[index] ?? 0))) / 1000;
     stolenMs += Math.min(longestMs, (now.atMs - last.atMs) * (1 - leastSpeed));
     writeSync(file, BigInt64Array.of(BigInt(Math.round(stolenMs * 1e6))), 0, 8, 0);
     last = now;
