@@ -93,17 +93,24 @@ export const kinds: readonly Kind[] = [
   },
   {
     name: 'storage hangs: active node',
-    weight: 2,
+    weight: 1,
     may: ['a move', 'fencing', 'a failed stop'],
     leavesOneWell: true,
-    inject: ({ site, active }, random) => hangStorage(site, [active], random),
+    inject: hangStorage,
   },
   {
-    name: 'storage hangs: both nodes',
+    name: 'storage pauses: active node',
     weight: 2,
-    may: ['a move', 'fencing', 'a failed stop'],
+    may: [],
     leavesOneWell: false,
-    inject: ({ site, active, passive }, random) => hangStorage(site, [active, passive], random),
+    inject: ({ site, active }, random) => pauseStorage(site, [active], random),
+  },
+  {
+    name: 'storage pauses: both nodes',
+    weight: 1,
+    may: [],
+    leavesOneWell: false,
+    inject: ({ site, active, passive }, random) => pauseStorage(site, [active, passive], random),
   },
   {
     name: 'a daemon is killed',
@@ -221,9 +228,23 @@ async function pullCables(
   });
 }
 
-async function hangStorage(site: Site, nodes: readonly LabNode[], random: Random): Promise<InjectedFault> {
-  const seconds = random.between(5, 40);
-  // Another fault may have cut a node's power. The storage then hangs only on the other node.
+/** The hang outlasts `stall_timeout`. It ends when the node has been replaced, or after six minutes if another fault prevents that. */
+async function hangStorage({ site, active }: Scene): Promise<InjectedFault> {
+  const storage = await DeadStorage.at(active, site.directory);
+  const isElsewhere = () => !active.hasPower() || site.holders().some((name) => name !== active.name);
+  return {
+    what: active.name,
+    mend: async () => {
+      await waitUntil(isElsewhere, 360_000, `${active.name} is replaced`).catch(() => undefined);
+      if (active.hasPower()) await storage.end().catch(() => undefined);
+    },
+  };
+}
+
+/** The default `stall_timeout` must let these pass. */
+async function pauseStorage(site: Site, nodes: readonly LabNode[], random: Random): Promise<InjectedFault> {
+  const seconds = random.between(5, 90);
+  // Another fault may have cut a node's power. The storage then pauses only on the other node.
   const attempts = await Promise.allSettled(
     nodes.map(async (node) => ({ node, storage: await DeadStorage.at(node, site.directory) })),
   );
@@ -231,7 +252,7 @@ async function hangStorage(site: Site, nodes: readonly LabNode[], random: Random
   if (hung.length === 0) throw new Error('no node has power');
   return lasting(seconds, namesOf(hung.map(({ node }) => node)), async () => {
     // A fenced node no longer has the hung mount.
-    await Promise.all(hung.map(({ node, storage }) => node.hasPower() && storage.end().catch(() => undefined)));
+    await Promise.all(hung.map(({ node, storage }) => node.hasPower() && storage.resume().catch(() => undefined)));
   });
 }
 

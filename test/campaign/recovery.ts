@@ -13,8 +13,8 @@ export interface Client {
 
 /** The pair must be healthy for this long, because the cluster may not have noticed a fault yet. */
 const steadyMs = 3000;
-/** How long after the end of a fault the campaign repairs the pair. Well above the target, so that slow is not taken for stuck. */
-const patienceMs = 240_000;
+/** How long after the end of a fault the campaign repairs the pair. Twice the time that a hang may last, so that slow is not taken for stuck. */
+const patienceMs = 480_000;
 /** How long a node that is off waits for the cluster to fence it, while the other one serves. */
 const fencingPatienceMs = 45_000;
 const pollMs = 1000;

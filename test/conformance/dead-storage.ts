@@ -4,21 +4,33 @@ import { stuckProcesses } from './sickstorage';
 
 /**
  * A FUSE server that answers only the initial request. Later requests are read but never answered, so callers block and ignore SIGKILL, as
- * with a dead NFS server.
+ * with a dead NFS server. After SIGUSR1 it unmounts itself and answers ESTALE, on which the kernel looks each path up again.
  */
 const server = `
-import ctypes, os, struct, sys
+import ctypes, errno, os, select, signal, struct, sys
 where = sys.argv[1].encode()
 device = os.open('/dev/fuse', os.O_RDWR)
 options = b'fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other' % device
-if ctypes.CDLL(None, use_errno=True).mount(b'dead', where, b'fuse', 0, options) != 0:
+libc = ctypes.CDLL(None, use_errno=True)
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+if libc.mount(b'dead', where, b'fuse', 0, options) != 0:
     sys.exit(os.strerror(ctypes.get_errno()))
+waiting, resumed = [], False
 while True:
-    request = os.read(device, 1 << 20)
+    if signal.sigtimedwait([signal.SIGUSR1], 0):
+        libc.umount2(where, 2)  # MNT_DETACH
+        resumed = True
+    while resumed and waiting:
+        os.write(device, struct.pack('<IiQ', 16, -errno.ESTALE, waiting.pop()))
+    if not select.select([device], [], [], 0.2)[0]:
+        continue
+    request = os.read(device, 1 << 20)  # fails, and so ends the server, once nobody uses the mount
     size, opcode, unique = struct.unpack_from('<IIQ', request)
     if opcode == 26:  # FUSE_INIT: protocol 7.31, no special abilities
         answer = struct.pack('<IIIIHHIIHH32x', 7, 31, 65536, 0, 16, 12, 65536, 1, 1, 0)
         os.write(device, struct.pack('<IiQ', 16 + len(answer), 0, unique) + answer)
+    elif opcode not in (2, 36, 42):  # forget, interrupt and batch_forget take no answer
+        waiting.append(unique)
 `;
 
 const program = '/run/dead-storage.py';
@@ -37,6 +49,12 @@ export class DeadStorage {
     const dead = new DeadStorage(node, path);
     await waitUntil(() => dead.isMounted(), 120_000, `${path} is dead (see /run/dead-storage.log)`);
     return dead;
+  }
+
+  /** Ends the hang as a pause ends: blocked processes go on with the real directory, and notice nothing. */
+  async resume(): Promise<void> {
+    await this.node.exec(['pkill', '-USR1', '--full', '--', program]);
+    await waitUntil(async () => !(await this.isMounted()), 120_000, `${this.path} is back (see /run/dead-storage.log)`);
   }
 
   /** Removes the file system. Blocked processes get an error. */
