@@ -3,11 +3,9 @@ import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { members, type Site } from '../site';
 
-let rounds = 0;
-
 /**
  * Has Pacemaker run the deep monitor of each resource now, and waits until all have ended or one has failed. Pacemaker starts a recurring
- * monitor anew when its timeout changes, which saves waiting for the interval.
+ * monitor anew when its timeout changes, here by a millisecond, which saves waiting for the interval.
  */
 export async function runMonitors(site: Site, node: LabNode): Promise<void> {
   const results = async () => {
@@ -16,9 +14,10 @@ export async function runMonitors(site: Site, node: LabNode): Promise<void> {
   };
   const before = await results();
   const resources = await node.run(['cibadmin', '--query', '--scope', 'resources']);
-  const deep = new RegExp(`(<op(?=[^>]* id="(?:${members.join('|')})-monitor-60s")[^>]* timeout=")[^"]+`, 'g');
-  const timeout = `${61 + (rounds++ % 2)}s`;
-  const input = resources.replace(deep, (_all, start) => start + timeout);
+  const deep = new RegExp(`(<op(?=[^>]* id="(?:${members.join('|')})-monitor-60s")[^>]* timeout=")(\\d+)(m?s)`, 'g');
+  const input = resources.replace(deep, (_all, start, count, unit) =>
+    unit === 's' ? `${start}${count * 1000 - 1}ms` : `${start}${Math.ceil(count / 1000)}s`,
+  );
   await node.run(['cibadmin', '--modify', '--scope', 'resources', '--xml-pipe'], { input });
   await waitUntil(async () => (await results()) !== before, 120_000, 'the monitors start');
   const isOver = async () => (await isIdle(site)) || (await countedFailures(node)).length > 0;
