@@ -181,7 +181,13 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     const { failure, message, plan } = await registrar(node, { action: 'register', ...job });
     t.equal(failure, undefined, message ?? '');
     t.same(plan?.changes, [
+      'set xcat-vip stall_timeout=120s',
+      'set xcat-shareddata stall_timeout=120s',
+      'set xcat-shareddata start timeout=180s',
+      'set xcat-shareddata stop timeout=180s',
+      'set xcat-db stall_timeout=120s',
       'set xcat-services except=network',
+      'set xcat-services stall_timeout=120s',
       'change xcat-services monitor (depth 0) interval from 20s to 5s',
       'add resource xcat-network beside the group, where xcat-shareddata is',
     ]);
@@ -191,7 +197,10 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
     const actions = [...log.matchAll(/Resource action: (\S+)\s+(\S+) on/g)].map(([, id, task]) => `${task} ${id}`);
     t.same(actions.filter((text) => !text.startsWith('monitor')).sort(), [
       'cancel=20000 xcat-services',
+      'reload-agent xcat-db',
       'reload-agent xcat-services',
+      'reload-agent xcat-shareddata',
+      'reload-agent xcat-vip',
       'start xcat-network',
     ]);
   });

@@ -35,7 +35,7 @@ import {
   settingSet,
   sortedByName,
 } from '../configuration/model';
-import { services } from '../configuration/resources';
+import { services, shareddata } from '../configuration/resources';
 import { arbiterResources, type Edits, editDevices, editFailureTimeouts, editLevels } from './fencing-changes';
 import { adaptPing } from './ping-attribute';
 
@@ -43,10 +43,12 @@ import { adaptPing } from './ping-attribute';
 interface Notes extends Edits {
   /** The administrator's settings that differ from the model, and are kept. */
   readonly kept: string[];
+  /** The timeouts that an earlier release has registered, by the id of the operation. */
+  readonly formerTimeouts: Readonly<Record<string, string>>;
 }
 
 /** The model to load into this cluster, and how it differs from the current CIB. */
-export interface Reconciled extends Notes {
+export interface Reconciled extends Omit<Notes, 'formerTimeouts'> {
   readonly model: ClusterModel;
   /** Whether the group is not registered yet. */
   readonly isNew: boolean;
@@ -58,7 +60,7 @@ export interface Reconciled extends Notes {
  * Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
 export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
-  const notes: Notes = { changes: [], kept: [], outdated: [], merges: [] };
+  const notes: Notes = { changes: [], kept: [], outdated: [], merges: [], formerTimeouts: formerTimeouts(cib) };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);
   if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
@@ -96,7 +98,8 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
     connectivity,
     properties,
   };
-  return { model: merged, isNew: group === undefined, ...notes };
+  const { formerTimeouts: _, ...differences } = notes;
+  return { model: merged, isNew: group === undefined, ...differences };
 }
 
 /**
@@ -237,7 +240,8 @@ function mergeOperation(resource: string, wanted: Operation, live: readonly XmlE
     notes.changes.push(`add operation ${title} interval=${wanted.interval} timeout=${wanted.timeout}`);
     return wanted;
   }
-  const { id = wanted.id, interval: registered = wanted.interval, timeout } = same.attributes;
+  const { id = wanted.id, interval: registered = wanted.interval } = same.attributes;
+  const timeout = notes.formerTimeouts[id] === same.attributes.timeout ? undefined : same.attributes.timeout;
   const interval = isFormerInterval(id, registered) ? wanted.interval : registered;
   if (interval !== registered) notes.changes.push(`change ${title} interval from ${registered} to ${interval}`);
   if (interval !== wanted.interval) notes.kept.push(`${title} interval=${interval}`);
@@ -251,6 +255,19 @@ function mergeOperation(resource: string, wanted: Operation, live: readonly XmlE
 /** Whether a monitor still has the interval that releases up to 0.3.0 registered. */
 function isFormerInterval(id: string, interval: string): boolean {
   return /^xcat-(services|network)-monitor-20s$/.test(id) && interval === '20s';
+}
+
+/** Only a cluster without stall_timeout still has the timeouts of releases up to 0.5.0. Later, the same value is the site's choice. */
+function formerTimeouts(cib: Cib): Notes['formerTimeouts'] {
+  const data = findResource(cib, shareddata.name);
+  if (!data || 'stall_timeout' in valuesOf(data, 'instance_attributes')) return {};
+  return {
+    'xcat-shareddata-start-0s': '90s',
+    'xcat-shareddata-stop-0s': '60s',
+    'fs-xcat-monitor-20s': '40s',
+    'fs-xcat-start-0s': '60s',
+    'fs-xcat-stop-0s': '60s',
+  };
 }
 
 /** Present settings stay, with their values and ids; missing ones are added. */

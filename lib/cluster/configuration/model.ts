@@ -412,7 +412,10 @@ function buildConnectivity(addresses: readonly string[]): Connectivity {
   };
 }
 
-/** Builds the resource that mounts the shared directory, with the timeouts that the Filesystem agent advertises. */
+/**
+ * Builds the resource that mounts the shared directory. The Filesystem agent has no stall_timeout, so its timeouts let a pause of 90 s pass.
+ * That of the stop is the shortest, because dead storage is fenced only after it.
+ */
 function buildFilesystem(
   { device, type, options }: FileSystemRequest,
   directory: string,
@@ -421,9 +424,9 @@ function buildFilesystem(
   const params = { device, directory, fstype: type, ...(options === undefined ? {} : { options }) };
   return {
     resource: buildResource(filesystemId, 'Filesystem', params, [
-      ['monitor', '20s', '40s'],
-      ['start', '0s', '60s'],
-      ['stop', '0s', '60s'],
+      ['monitor', '20s', '180s'],
+      ['start', '0s', '180s'],
+      ['stop', '0s', '100s'],
     ]),
     meta: settingSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],

@@ -3,6 +3,7 @@ import { definition as servicesAgent } from '../../../agents/xcat-services';
 import { definition as shareddataAgent } from '../../../agents/xcat-shareddata';
 import { definition as vipAgent } from '../../../agents/xcat-vip';
 import { familyOf, netmaskProblem } from '../../host/network/ip-address';
+import { stallTimeout } from '../../host/standstill';
 import type { AgentDefinition } from '../../ocf/agent';
 import { type Parameter, parameterProblem } from '../../ocf/parameters';
 
@@ -10,7 +11,7 @@ import { type Parameter, parameterProblem } from '../../ocf/parameters';
 export interface ResourceDefinition extends AgentDefinition {
   /** The agent. */
   readonly type: string;
-  /** Parameters that are the same on every site. */
+  /** Parameters that every site is registered with. Afterwards they belong to the administrator. */
   readonly preset: Readonly<Record<string, string>>;
 }
 
@@ -19,7 +20,8 @@ function defineResource(
   preset: ResourceDefinition['preset'] = {},
   name = agent.name,
 ): ResourceDefinition {
-  return { ...agent, name, type: agent.name, preset };
+  // The default is written, so that an administrator finds the limit in the CIB.
+  return { ...agent, name, type: agent.name, preset: { ...preset, stall_timeout: stallTimeout.default } };
 }
 
 export const vip = defineResource(vipAgent);

@@ -16,7 +16,7 @@ export function registeredExtraVipParameters(cib: Cib): Record<string, Record<st
 
 /** Returns the definition of the resource with this id. It leaves the host name and the name server to the main address. */
 export function extraVipDefinition(id: string): ResourceDefinition {
-  return { ...vip, name: id, preset: { set_hostname: 'false', set_nameserver: 'false' } };
+  return { ...vip, name: id, preset: { ...vip.preset, set_hostname: 'false', set_nameserver: 'false' } };
 }
 
 /** The parameters of the resources of these addresses, by resource and name. */

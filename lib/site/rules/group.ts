@@ -85,7 +85,7 @@ export const groupChecks: readonly Check[] = [
     });
   }),
   check('group-timeouts', 'timeouts and monitors are as the agents recommend', (facts) => {
-    const problems = operationProblems(registeredCluster(facts).cib, valueIfKnown(facts.storage)?.type === 'nfs4');
+    const problems = operationProblems(registeredCluster(facts).cib);
     if (!problems[0]) return ok('timeouts and monitors as advised');
     return warning(
       problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; '),

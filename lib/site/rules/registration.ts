@@ -1,4 +1,4 @@
-import { resourceDefinitions, shareddata } from '../../cluster/configuration/resources';
+import { resourceDefinitions, vip } from '../../cluster/configuration/resources';
 import type { AdvertisedAction } from '../../ocf/agent';
 import { durationMs } from '../../ocf/duration';
 import {
@@ -9,6 +9,7 @@ import {
   findResource,
   isFalse,
   nvpairsOf,
+  valuesOf,
   type XmlElement,
 } from '../../pacemaker/cib';
 
@@ -17,19 +18,17 @@ import {
 /** Pacemaker's default timeout of an operation. */
 const usualTimeout = '20s';
 
-/** The start timeout that earlier releases registered for xcat-shareddata, in seconds. Only waiting for an NFSv4 lease needs more. */
-const startWithoutLease = 90;
+/** How much longer than stall_timeout a start or a stop must be allowed to take, in seconds. */
+const beyondStall = 60;
 
-/** Lists the registered operations whose timeout is shorter than the agent's meta-data advise, and the missing monitors. */
-export function operationProblems(
-  cib: Cib,
-  isOnNfs4: boolean,
-): { readonly resource: string; readonly fault: string }[] {
+/** Lists the registered operations whose timeout is shorter than the meta-data advise or stall_timeout needs, and the missing monitors. */
+export function operationProblems(cib: Cib): { readonly resource: string; readonly fault: string }[] {
   const usual = defaultTimeout(cib);
   return resourceDefinitions.flatMap(({ name, actions }) => {
     const resource = findResource(cib, name);
     if (!resource) return [];
     const operations = enabledOperations(resource);
+    const stall = (durationMs(valuesOf(resource, 'instance_attributes').stall_timeout ?? '') ?? 0) / 1000;
     return actions.flatMap((action) => {
       const isMonitor = action.name === 'monitor';
       if (!isMonitor && action.name !== 'start' && action.name !== 'stop') return [];
@@ -37,12 +36,11 @@ export function operationProblems(
       const own = operations.filter((operation) => isOperationFor(operation, action));
       if (isMonitor && own.length === 0) return [{ resource: name, fault: `has no ${what}` }];
       const timeouts = own.length === 0 ? [usual] : own.map(({ attributes }) => attributes.timeout ?? usual);
-      const needsLess = name === shareddata.name && action.name === 'start' && !isOnNfs4;
-      const needed = needsLess ? startWithoutLease : action.timeout;
+      const needed = isMonitor || name === vip.name ? action.timeout : Math.max(action.timeout, stall + beyondStall);
       // A timeout of 0, or one that cannot be parsed, counts as unlimited.
       return timeouts
         .filter((timeout) => (durationMs(timeout) || Number.POSITIVE_INFINITY) < needed * 1000)
-        .map((timeout) => ({ resource: name, fault: `${what} has ${timeout}, advised ${action.timeout}s` }));
+        .map((timeout) => ({ resource: name, fault: `${what} has ${timeout}, advised ${needed}s` }));
     });
   });
 }

@@ -41,6 +41,11 @@ function withNetwork(text: string): string {
     .replace('</constraints>', `${sectionOf(xml, 'constraints')}</constraints>`);
 }
 
+/** The set-up has raised two timeouts since the recording. */
+function withTimeouts(text: string): string {
+  return text.replace(/(id="xcat-shareddata-(start|stop)-0s" interval="0s" timeout=)"\d+s"/g, '$1"180s"');
+}
+
 /** Adds fence-xcatha and its fencing levels, which the recorded cluster did not have. */
 function withArbiter(text: string): string {
   const level = (node: string) =>
@@ -59,7 +64,9 @@ function withTuning(text: string): string {
 
 /** The recorded cluster in a healthy state: the group runs on mn2, the local node. */
 export async function clusterOf({ cib = same, mon = same }: Edits = {}) {
-  const parsed = await parseCib(edited(withTuning(withArbiter(withNetwork(recorded('cib-fenced.xml')))), cib));
+  const parsed = await parseCib(
+    edited(withTuning(withArbiter(withNetwork(withTimeouts(recorded('cib-fenced.xml'))))), cib),
+  );
   const network =
     '<resource id="xcat-network" role="Started" managed="true" failed="false"><node name="mn2"/></resource>';
   const healthy = recorded('crm_mon-degraded.xml')

@@ -39,6 +39,12 @@ export const groupDefects: readonly Defect[] = [
   {
     id: 'group-timeouts',
     state: 'warning',
+    evidence: /^xcat-services stop has 300s, advised 360s$/,
+    edits: inCib('name="stall_timeout" value="120s"', 'name="stall_timeout" value="5m"'),
+  },
+  {
+    id: 'group-timeouts',
+    state: 'warning',
     evidence: /xcat-vip has no monitor of depth 10/,
     edits: inCib('value="10" id="xcat-vip-monitor', 'value="0" id="xcat-vip-monitor'),
   },

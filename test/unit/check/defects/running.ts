@@ -41,7 +41,7 @@ export const runningDefects: readonly Defect[] = [
   { id: 'storage-room', state: 'warning', evidence: /500 MiB/, look: storage({ freeBytes: 500 * 1024 * 1024 }) },
   { id: 'storage-room', state: 'problem', evidence: /0 files/, look: storage({ freeInodes: 0 }) },
   // The sample has the start timeout of earlier releases, which is too short on NFSv4 only.
-  { id: 'storage-type', state: 'warning', evidence: /nfs4/, also: ['group-timeouts'], look: storage({ type: 'nfs4' }) },
+  { id: 'storage-type', state: 'warning', evidence: /nfs4/, look: storage({ type: 'nfs4' }) },
   {
     id: 'storage-delegations',
     state: 'warning',

@@ -154,7 +154,7 @@ export const servicesDefects: readonly Defect[] = [
   withNfs(/^with attach=symlink/, {}, 'symlink'),
   {
     ...withNfs(/^the shared directory is itself on NFS/, {}, 'bind', 'nfs4'),
-    also: ['storage-type', 'group-timeouts'],
+    also: ['storage-type'],
   },
   { ...withNfs(/^this passive node's exports name \/install,/, {}), on: 'passive' },
 ];

@@ -257,6 +257,7 @@ test('a group registered without xcat-network gets that resource', async (t) => 
   t.equal(result.isNew, false);
   t.same(result.changes, [
     'set xcat-services except=network',
+    'set xcat-services stall_timeout=120s',
     'add resource xcat-network beside the group, where xcat-shareddata is',
   ]);
   t.same([result.kept, result.outdated], [[], []]);
@@ -274,7 +275,12 @@ test("a new xcat-network inherits the administrator's settings for xcat-services
   t.equal(changes[0], 'set xcat-services except=network', 'the services list is unchanged');
   const settings = (set: { readonly settings: readonly { name: string; value: string }[] }) =>
     Object.fromEntries(set.settings.map(({ name, value }) => [name, value]));
-  t.same(settings(merged.network.resource.params), { except: 'xcatd,consoles', retries: '9', services: 'xcatd,named' });
+  t.same(settings(merged.network.resource.params), {
+    except: 'xcatd,consoles',
+    retries: '9',
+    services: 'xcatd,named',
+    stall_timeout: '120s',
+  });
   t.same(settings(merged.network.meta), {
     'failure-timeout': '1h',
     'migration-threshold': '5',
@@ -325,4 +331,33 @@ test('a group member with our id and type but another provider is refused', asyn
 test('a group that lacks a member is refused, and the member is not appended', async (t) => {
   const live = await registered((text) => text.replace(/<primitive id="xcat-db".*?<\/primitive>/s, ''));
   t.throws(() => reconcile(model(), live), { id: 'partly-registered', message: /lacks xcat-db,/ });
+});
+
+const stopTimeout = (seconds: number) => (text: string) =>
+  text.replace(/(id="xcat-shareddata-stop-0s".*?timeout=")180s/, `$1${seconds}s`);
+const withoutStallTimeout = (text: string) => text.replace(/<nvpair [^>]*name="stall_timeout"[^>]*\/>/g, '');
+
+test('a pair of release 0.5.0 gets stall_timeout and the longer stop timeout', async (t) => {
+  const live = await registered((text) => stopTimeout(60)(withoutStallTimeout(text)));
+  t.strictSame(reconcile(buildModel(usual, { storage }), live).changes, [
+    'set xcat-vip stall_timeout=120s',
+    'set xcat-shareddata stall_timeout=120s',
+    'set xcat-shareddata stop timeout=180s',
+    'set xcat-db stall_timeout=120s',
+    'set xcat-services stall_timeout=120s',
+    'set xcat-network stall_timeout=120s',
+  ]);
+});
+
+test("a site's own stall_timeout and stop timeout stay", async (t) => {
+  const keptAfter = async (edit: (text: string) => string) => {
+    const { kept, changes } = reconcile(buildModel(usual, { storage }), await registered(edit));
+    return [kept, changes.filter((change) => !change.endsWith('stall_timeout=120s'))];
+  };
+  t.strictSame(await keptAfter((text) => stopTimeout(75)(withoutStallTimeout(text))), [
+    ['xcat-shareddata stop timeout=75s'],
+    [],
+  ]);
+  t.strictSame(await keptAfter(stopTimeout(60)), [['xcat-shareddata stop timeout=60s'], []], 'set after the upgrade');
+  t.strictSame(await keptAfter(changed('value="120s"', 'value="4m"')), [['xcat-network stall_timeout=4m'], []]);
 });

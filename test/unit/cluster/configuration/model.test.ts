@@ -45,10 +45,17 @@ test('all ids in the CIB XML are unique', async (t) => {
   t.same(ids, [...new Set(ids)]);
 });
 
-test('only parameters that were given and differ from their default are written', async (t) => {
+test('every resource is registered with stall_timeout', async (t) => {
+  for (const { id, params } of resourcesOf(buildModel(usual)))
+    t.equal(params.settings.find(({ name }) => name === 'stall_timeout')?.value, '120s', id);
+});
+
+test('other parameters are written only if they were given and differ from their default', async (t) => {
   const settings = (options: object) =>
     resourcesOf(buildModel({ ...usual, ...options })).flatMap((member) =>
-      member.params.settings.map(({ name, value }) => `${member.id} ${name}=${value}`),
+      member.params.settings.flatMap(({ name, value }) =>
+        name === 'stall_timeout' ? [] : `${member.id} ${name}=${value}`,
+      ),
     );
   const [vip, data, ...told] = [
     'xcat-vip ip=10.0.0.100',

@@ -11,6 +11,7 @@
     <primitive id="xcat-network" class="ocf" provider="xcat" type="xcat-services">
       <instance_attributes id="xcat-network-instance_attributes">
         <nvpair id="xcat-network-instance_attributes-except" name="except" value="xcatd,consoles"/>
+        <nvpair id="xcat-network-instance_attributes-stall_timeout" name="stall_timeout" value="120s"/>
       </instance_attributes>
       <meta_attributes id="xcat-network-meta_attributes">
         <nvpair id="xcat-network-meta_attributes-failure-timeout" name="failure-timeout" value="1h"/>
@@ -43,6 +44,7 @@
           <nvpair id="xcat-vip-instance_attributes-hostname" name="hostname" value="xcatmn"/>
           <nvpair id="xcat-vip-instance_attributes-ip" name="ip" value="10.0.0.100"/>
           <nvpair id="xcat-vip-instance_attributes-nic" name="nic" value="eth0:0"/>
+          <nvpair id="xcat-vip-instance_attributes-stall_timeout" name="stall_timeout" value="120s"/>
         </instance_attributes>
         <operations>
           <op id="xcat-vip-monitor-10s" name="monitor" interval="10s" timeout="20s">
@@ -63,6 +65,7 @@
           <nvpair id="xcat-shareddata-instance_attributes-attach" name="attach" value="bind"/>
           <nvpair id="xcat-shareddata-instance_attributes-directory" name="directory" value="/shared"/>
           <nvpair id="xcat-shareddata-instance_attributes-links" name="links" value="/install, /it&#39;s&#34;here&#34;\&#60;&#38;&#62;"/>
+          <nvpair id="xcat-shareddata-instance_attributes-stall_timeout" name="stall_timeout" value="120s"/>
         </instance_attributes>
         <operations>
           <op id="xcat-shareddata-monitor-10s" name="monitor" interval="10s" timeout="20s">
@@ -74,11 +77,14 @@
           </op>
           <op id="xcat-shareddata-start-0s" name="start" interval="0s" timeout="180s">
           </op>
-          <op id="xcat-shareddata-stop-0s" name="stop" interval="0s" timeout="60s">
+          <op id="xcat-shareddata-stop-0s" name="stop" interval="0s" timeout="180s">
           </op>
         </operations>
       </primitive>
       <primitive id="xcat-db" class="ocf" provider="xcat" type="xcat-db">
+        <instance_attributes id="xcat-db-instance_attributes">
+          <nvpair id="xcat-db-instance_attributes-stall_timeout" name="stall_timeout" value="120s"/>
+        </instance_attributes>
         <operations>
           <op id="xcat-db-monitor-5s" name="monitor" interval="5s" timeout="30s">
           </op>
@@ -96,6 +102,7 @@
       <primitive id="xcat-services" class="ocf" provider="xcat" type="xcat-services">
         <instance_attributes id="xcat-services-instance_attributes">
           <nvpair id="xcat-services-instance_attributes-except" name="except" value="network"/>
+          <nvpair id="xcat-services-instance_attributes-stall_timeout" name="stall_timeout" value="120s"/>
         </instance_attributes>
         <operations>
           <op id="xcat-services-monitor-5s" name="monitor" interval="5s" timeout="30s">

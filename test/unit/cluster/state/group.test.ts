@@ -12,11 +12,11 @@ test('nodes, fencing state and resource parameters are read from the CIB', async
   t.same(clusterNodes(live), ['mn1', 'mn2'], 'a remote node cannot be the management node');
   t.equal(fencingState(live).enabled, true);
   t.same(registeredParameters(live), {
-    'xcat-vip': { ip: '10.0.0.100', nic: 'eth0' },
-    'xcat-shareddata': { directory: '/shared' },
-    'xcat-db': {},
-    'xcat-network': { except: 'xcatd,consoles' },
-    'xcat-services': { except: 'network' },
+    'xcat-vip': { ip: '10.0.0.100', nic: 'eth0', stall_timeout: '120s' },
+    'xcat-shareddata': { directory: '/shared', stall_timeout: '120s' },
+    'xcat-db': { stall_timeout: '120s' },
+    'xcat-network': { except: 'xcatd,consoles', stall_timeout: '120s' },
+    'xcat-services': { except: 'network', stall_timeout: '120s' },
   });
   t.equal(registeredParameters(await cib()), undefined);
 });
