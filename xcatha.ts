@@ -1,7 +1,8 @@
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { writeOut } from './lib/host/files/output';
 import { setSelfCommand } from './lib/host/programs/self';
+import { measuredLoad } from './lib/host/standstill';
 import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
 import { actionBudget, readEnvironment, runAction } from './lib/ocf/dispatch';
@@ -58,10 +59,12 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   const { instance: resource, node, interval, timeoutMs, exitReasonPrefix } = readEnvironment(action, process.env);
   // The work after the action may use half of the time between the action's budget and Pacemaker's timeout.
   const budget = actionBudget(action, timeoutMs, agent.definition.actions);
-  const deadline = Deadline.in((budget + (timeoutMs ?? budget)) / 2);
+  const deadline = Deadline.in((budget + (timeoutMs ?? budget)) / 2 - performance.now());
   let reason = '';
   const shutdown = action === 'start' ? await import('./lib/host/programs/shutdown.js') : undefined;
-  const code = await runAction(interval > 0 && existsSync('/proc/drbd') ? await onDrbd(agent) : agent, action, {
+  const code = await runAction(agent, action, {
+    elapsedMs: performance.now(),
+    load: measuredLoad,
     ...(shutdown && { awaitStart: shutdown.unlessShuttingDown }),
     env: process.env,
     release,
@@ -79,15 +82,6 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
     return (await deferDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
   await withdrawDegraded(answered, deadline);
   return code;
-}
-
-/** The agent with a monitor that waits out the loss of DRBD's peer. */
-async function onDrbd<T extends ParameterTable>({ definition, actions }: Agent<T>): Promise<Agent<T>> {
-  const { unlessSuspended } = await import('./lib/shared-data/suspension.js');
-  return {
-    definition,
-    actions: { ...actions, monitor: (values, context) => unlessSuspended(actions.monitor(values, context), context) },
-  };
 }
 
 async function runFencing(args: readonly string[]): Promise<number> {

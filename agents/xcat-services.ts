@@ -1,5 +1,6 @@
-import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
+import { hasStalled, stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
+import { succeeds } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
@@ -116,7 +117,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const steps = await import('../lib/services/actions/resource-stop.js');
   const shutdown = await steps.prepareStop(values, context);
-  await steps.stopServices(shutdown, () => isDatabaseSilent(values.database, context));
+  await steps.stopServices(shutdown, () => isDatabaseLost(values.database, context));
   await steps.finishStop(shutdown);
 }
 
@@ -139,4 +140,11 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
 async function isDatabaseSilent(engine: DatabaseEngine, { deadline, log }: ActionContext): Promise<boolean> {
   const { databaseFor } = await import('../lib/database/engines.js');
   return (await databaseFor(engine).whyWaiting({ deadline, log, statementTimeoutMs: 2000 }))?.id === 'xcatd-waits';
+}
+
+/** Whether the database server is gone, stopped, or has been found hung. One that is only slow is not. */
+async function isDatabaseLost(engine: DatabaseEngine, { deadline, log }: ActionContext): Promise<boolean> {
+  const { databaseFor } = await import('../lib/database/engines.js');
+  const isRunning = () => succeeds(databaseFor(engine).check({ deadline, log, statementTimeoutMs: 0 }));
+  return engine !== 'sqlite' && (hasStalled('database') || !(await isRunning()));
 }

@@ -7,9 +7,23 @@ import { Failure } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
-import { fullOutcome, keepReserve, leftOutOutcome, pathsOutcome, probeWrite } from '../lib/shared-data/monitor';
+import {
+  fullOutcome,
+  keepReserve,
+  leftOutOutcome,
+  pathsOutcome,
+  probeWrite,
+  waitingOutcome,
+} from '../lib/shared-data/monitor';
 import { claimantFor, renewOwnership, requireOwnership } from '../lib/shared-data/owner';
-import { attachedBy, attachedSets, forgetAttached } from '../lib/xcat/attached';
+import {
+  type AttachedSet,
+  attachedBy,
+  attachedSets,
+  forgetAttached,
+  isStorageWaiting,
+  sharedStorageAnswers,
+} from '../lib/xcat/attached';
 import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/layout';
 
 const parameters = {
@@ -72,9 +86,9 @@ directory, either all or none. It first records this node as the owner there, so
 Stop detaches them and restores the local directories, even when the storage does not respond.`,
   parameters,
   actions: [
-    // Long enough for an NFSv4 lease.
+    // Long enough for stall_timeout, and for an NFSv4 lease.
     { name: 'start', timeout: 180 },
-    { name: 'stop', timeout: 60 },
+    { name: 'stop', timeout: 180 },
     { name: 'monitor', timeout: 20, interval: 10, depth: 0 },
     { name: 'monitor', timeout: 30, interval: 60, depth: 10 },
     { name: 'reload-agent', timeout: 10 },
@@ -149,6 +163,8 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
     const text = 'parameter directory is missing or invalid, and nothing was attached here';
     throw new Failure('bad-parameter', text);
   }
+  // Detaching is forceful while a request waits, so a pause is waited out first.
+  if (isStorageWaiting()) await sharedStorageAnswers();
   if (known) await steps.importNewerContent(known, context);
   const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];
   const others = attachedSets(context.instance);
@@ -175,6 +191,19 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     return { code: ReturnCode.notRunning };
   }
   if (context.isProbe) await (await import('../lib/shared-data/start.js')).refuseAdoption(set.directory, context);
+  return examine(set, values, context).catch((error: unknown) =>
+    waitingOutcome(error, set.directory, context.deadline),
+  );
+}
+
+/** Reserved for finding out why the storage does not answer, ms. */
+const diagnosisMs = 3000;
+
+async function examine(set: AttachedSet, values: Values, action: ActionContext): Promise<Outcome> {
+  const context = {
+    ...action,
+    deadline: action.deadline.reserving(Math.min(diagnosisMs, action.deadline.remaining() / 2)),
+  };
   const me = claimantFor(context.node);
   // A child process renews the owner record while this one checks the paths. Problems with the paths are reported first.
   const renewal = renewOwnership(set.directory, me, context.deadline);

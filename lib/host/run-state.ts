@@ -23,6 +23,11 @@ export function remembersWithPrefix(beginning: string, except?: string): boolean
   return filesHere().some((file) => file.startsWith(beginning) && !(except && file.startsWith(except)));
 }
 
+/** Returns the values whose names start with `beginning`. */
+export function recallAll(beginning: string): unknown[] {
+  return filesHere().flatMap((file) => (file.startsWith(beginning) ? [recall(file.replace(/\.json$/, ''))] : []));
+}
+
 /** Stores a value atomically. Throws system errors. */
 export function remember(name: string, value: unknown): void {
   mkdirSync(runStateDirectory(), { recursive: true, mode: 0o700 });

@@ -25,7 +25,7 @@ export const stallTimeout = {
 } as const satisfies Parameter;
 
 /** The action of an agent that this process runs. */
-export interface RunningAction extends Pick<ActionContext, 'instance' | 'log'> {
+export interface RunningAction extends Pick<ActionContext, 'instance' | 'log' | 'deadline'> {
   readonly name: 'start' | 'stop' | 'monitor';
   readonly stallTimeoutMs: number;
 }
@@ -43,7 +43,7 @@ export function withStallTimeout<T extends ParameterTable & { readonly stall_tim
     ) =>
     (values: Values, context: ActionContext) => {
       const stallTimeoutMs = (values as { readonly stall_timeout: number }).stall_timeout;
-      running = { name, stallTimeoutMs, instance: context.instance, log: context.log };
+      running = { ...context, name, stallTimeoutMs };
       return action(values, context).finally(() => {
         running = undefined;
       });
@@ -55,6 +55,11 @@ export function withStallTimeout<T extends ParameterTable & { readonly stall_tim
 /** Undefined in a command or a daemon. */
 export function runningAction(): RunningAction | undefined {
   return running;
+}
+
+/** The running action if it is a start or a stop. These wait out a pause, which a monitor only reports. */
+export function patientAction(): RunningAction | undefined {
+  return running?.name === 'monitor' ? undefined : running;
 }
 
 /** The running action's `stall_timeout`, or else the default. */
@@ -84,14 +89,25 @@ const longestGap = 600;
  */
 export function noteStandstill(subject: string, progress: string, quietSeconds = 0): Standstill {
   const last = uptimeSeconds();
+  const known = recentSightings(subject);
+  const first = known?.progress === progress ? known.first : last - quietSeconds;
+  attempt(() => remember(recordOf(subject), { progress, first, last } satisfies Sightings));
+  return { seconds: Math.round(last - first), isTooLong: (last - first) * 1000 >= stallTimeoutMs() };
+}
+
+/** Whether some action has already seen `subject` stand still for `stall_timeout`. A stop then does not wait for it again. */
+export function hasStalled(subject: string): boolean {
+  const known = recentSightings(subject);
+  return known !== undefined && (known.last - known.first) * 1000 >= stallTimeoutMs();
+}
+
+function recentSightings(subject: string): Sightings | undefined {
   const known = withFields<Sightings>(recall(recordOf(subject)), {
     progress: 'string',
     first: 'number',
     last: 'number',
   });
-  const first = known?.progress === progress && last - known.last < longestGap ? known.first : last - quietSeconds;
-  attempt(() => remember(recordOf(subject), { progress, first, last } satisfies Sightings));
-  return { seconds: Math.round(last - first), isTooLong: (last - first) * 1000 >= stallTimeoutMs() };
+  return known && uptimeSeconds() - known.last < longestGap ? known : undefined;
 }
 
 /** For when `subject` has answered or was stopped. Never throws. */
@@ -105,7 +121,7 @@ function recordOf(subject: string): string {
 
 /** The load of this host, for the reason of a wait: "load 31.2, 14 in I/O wait". */
 export function measuredLoad(): string {
-  const [load] = readFileSync('/proc/loadavg', 'utf8').split(' ');
-  const blocked = /^procs_blocked (\d+)/m.exec(readFileSync('/proc/stat', 'utf8'))?.[1];
-  return `load ${Number(load).toFixed(1)}, ${blocked} in I/O wait`;
+  const read = (file: string) => attempt(() => readFileSync(`/proc/${file}`, 'utf8')) ?? '';
+  const blocked = /^procs_blocked (\d+)/m.exec(read('stat'))?.[1];
+  return blocked ? `load ${Number.parseFloat(read('loadavg')).toFixed(1)}, ${blocked} in I/O wait` : 'load unknown';
 }

@@ -21,6 +21,10 @@ export interface AgentProcess {
   readonly uid: number;
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
+  /** How long the process has taken to get here, ms. Pacemaker's timeout includes that. */
+  readonly elapsedMs?: number;
+  /** Describes the load of the host, for the reason of a timeout. */
+  readonly load?: () => string;
   /** Waits for a start, and may abort it by throwing. */
   readonly awaitStart?: (start: Promise<void>) => Promise<void>;
 }
@@ -85,7 +89,9 @@ async function runClusterAction<T extends ParameterTable>(
     ...environment,
     instance,
     ignoredParameters: ignored,
-    deadline: Deadline.in(actionBudget(action, environment.timeoutMs, agent.definition.actions)),
+    deadline: Deadline.in(actionBudget(action, environment.timeoutMs, agent.definition.actions)).reserving(
+      around.elapsedMs ?? 0,
+    ),
     log,
   };
   const finish = (outcome: Outcome) =>
@@ -99,10 +105,13 @@ async function runClusterAction<T extends ParameterTable>(
     );
     if (outcome) return finish(outcome);
     // A step has overrun its timeout. As a last resort, return before Pacemaker kills the agent.
-    const reason = `${action} did not finish in time; raise the operation's timeout if it only needs longer`;
-    throw new Failure('timeout', reason);
+    const advice = action === 'monitor' ? '' : "; raise the operation's timeout if it only needs longer";
+    throw new Failure(
+      'timeout',
+      `${action} did not finish in time${around.load ? ` (${around.load()})` : ''}${advice}`,
+    );
   } catch (error) {
-    return finish(outcomeOf(error, action));
+    return finish(outcomeOf(error, action, context));
   } finally {
     await log.flush();
   }
@@ -155,9 +164,11 @@ async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: Actio
   }
 }
 
-function outcomeOf(error: unknown, action: string): Outcome {
+function outcomeOf(error: unknown, action: string, { isProbe }: ActionContext): Outcome {
   if (error instanceof Failure) {
-    const isDegraded = action === 'monitor' && exitReasons[error.id].onlyDegrades;
+    // "Degraded" also says that the resource runs here, which a probe that ran out of time does not know.
+    const isUnknown = isProbe && ['timeout', 'command-timeout'].includes(error.id);
+    const isDegraded = action === 'monitor' && exitReasons[error.id].onlyDegrades && !isUnknown;
     return { code: isDegraded ? ReturnCode.degraded : error.code, id: error.id, reason: error.message };
   }
   return { code: ReturnCode.generic, id: 'unexpected', reason: messageOf(error) };
@@ -207,7 +218,8 @@ export function actionBudget(
 ): number {
   const ours = advertised.find((entry) => entry.name === action)?.timeout ?? 20;
   const limit = timeoutMs ?? ours * 1000;
-  return Math.max(limit / 2, limit - Math.max(500, limit / 20));
+  // On a host that is slow enough to use up a monitor's budget, reporting the result is slow too.
+  return Math.max(limit / 2, limit - Math.max(500, limit / (action === 'monitor' ? 5 : 20)));
 }
 
 function wholeNumber(text: string | undefined): number | undefined {

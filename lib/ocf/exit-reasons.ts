@@ -25,11 +25,11 @@ const table = {
   'parameter-ignored': degraded,
   'node-stopping': transient,
   'not-root': { ...permanent, code: ReturnCode.permission },
-  timeout: transient,
+  timeout: degraded,
   unexpected: transient,
   'missing-program': { ...permanent, code: ReturnCode.installed },
   'command-failed': transient,
-  'command-timeout': transient,
+  'command-timeout': degraded,
 
   // xcat-vip
   'vip-taken': transient,
@@ -50,8 +50,9 @@ const table = {
 
   // xcat-shareddata
   'storage-hung': transient,
+  'storage-waits': degraded,
   'storage-suspended': degraded,
-  'storage-delayed': { ...transient, onlyDegrades: true },
+  'storage-delayed': degraded,
   'storage-error': transient,
   'storage-full': transient,
   'storage-exhausted': degraded,

@@ -1,6 +1,8 @@
 import { uptimeSeconds } from '../host/clock';
+import { patientAction } from '../host/standstill';
 import { recallDelegations } from '../host/storage/delegations';
 import { type SharedStorage, sharedStorage, storageLimitMs, waitsForLeasesOn } from '../host/storage/storage';
+import { hasStorageStalled } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -26,13 +28,31 @@ export async function takeOwnership(
   log: Log,
   database: DatabaseEngine = 'sqlite',
 ): Promise<DiskSpace | undefined> {
+  // If the storage pauses after the decision, the claim waits and then decides again. A disk that is only slow gets more time.
+  for (let writeMs = storageLimitMs; ; writeMs *= 2) {
+    try {
+      return await claim(directory, me, { ownerTimeoutMs, writeMs, database }, deadline, log);
+    } catch (error) {
+      const isLate = error instanceof Failure && ['storage-hung', 'storage-delayed', 'timeout'].includes(error.id);
+      if (!isLate || !patientAction() || hasStorageStalled() || deadline.remaining() < 4 * writeMs) throw error;
+    }
+  }
+}
+
+async function claim(
+  directory: string,
+  me: Claimant,
+  { ownerTimeoutMs, writeMs, database }: { ownerTimeoutMs: number; writeMs: number; database: DatabaseEngine },
+  deadline: Deadline,
+  log: Log,
+): Promise<DiskSpace | undefined> {
   if (waitsForLeasesOn(directory)) await recallOwnerFiles(directory, me, deadline);
   const found = await readOwner(directory, deadline);
   const former =
     found && !isFree(found, me) ? await awaitFormerOwner(directory, found, me, ownerTimeoutMs, deadline, log) : found;
   let space = await drawOnReserve(directory, database, deadline, log);
-  // Writes must not wait for a lease to expire: the decision to take over would be out of date by then.
-  const soon = () => sharedStorage(directory, deadline.within(storageLimitMs));
+  // Writes must not wait for a pause or a lease to end: the decision to take over would be out of date by then.
+  const soon = () => sharedStorage(directory, deadline.within(writeMs));
   // The file system's figures may not show that it is full, as under a quota.
   const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
     const attempt = () => soon().write(path, text);

@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runChild } from '../host/programs/child';
 import { errorLine } from '../host/programs/error-line';
-import { readMounts } from '../host/storage/mounts';
-import { mountBehindLinks } from '../host/storage/storage';
+import { mountBehindLinks, readMounts } from '../host/storage/mounts';
 import { messageOf } from '../ocf/failure';
 import { attachedSets } from '../xcat/attached';
 

@@ -1,8 +1,10 @@
+import { existsSync } from 'node:fs';
 import { uptimeSeconds } from '../host/clock';
 import { trimSlash } from '../host/files/paths';
 import { notAttached } from '../host/storage/attachment';
 import { replacementAt } from '../host/storage/replacement';
 import { sharedStorage } from '../host/storage/storage';
+import { endChildStandstill, noteChildStandstill, stuckChild } from '../host/storage/stuck-child';
 import type { Outcome } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -15,7 +17,7 @@ import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 /** How long after a start the services may still need the space that was freed for them. */
 const startingSeconds = 50;
 
-/** Refills the reserve. Returns "degraded" where neither disk nor reserve has room for a takeover. @throws Failure `storage-hung`. */
+/** Refills the reserve. Returns "degraded" where neither disk nor reserve has room for a takeover. @throws Failure `storage-*`. */
 export async function keepReserve(
   { directory, since = 0 }: AttachedSet,
   database: DatabaseEngine,
@@ -30,7 +32,7 @@ export async function keepReserve(
   return { code: ReturnCode.degraded, id: 'storage-exhausted', reason };
 }
 
-/** Time limit for a write to reach the disk, ms. While a distribution is copied into /install, that takes seconds. */
+/** How long a write may take to reach the disk before it is reported, ms. While a distribution is copied into /install, that takes seconds. */
 const writtenLimitMs = 20_000;
 
 /** Tries to write to the storage, and returns "degraded" if it is full. @throws Failure `storage-*`. */
@@ -42,6 +44,21 @@ export async function probeWrite(directory: string, deadline: Deadline): Promise
   } catch (error) {
     return fullOutcome(error);
   }
+}
+
+/**
+ * Decides about storage that leaves a request unanswered. No other monitor does, so that one resource's `stall_timeout` applies.
+ * @throws Failure `storage-hung` after that time; any `error` but `storage-waits`.
+ */
+export async function waitingOutcome(error: unknown, directory: string, deadline: Deadline): Promise<Outcome> {
+  if (!(error instanceof Failure && error.id === 'storage-waits')) throw error;
+  const child = stuckChild(directory);
+  const drbd = existsSync('/proc/drbd') ? await import('./suspension.js') : undefined;
+  const reason = await drbd?.whyWritesWait(deadline).catch(() => undefined);
+  if (child && reason) endChildStandstill(child.pid);
+  if (reason) return { code: ReturnCode.degraded, id: 'storage-suspended', reason };
+  if (child && noteChildStandstill(directory, child.pid).isTooLong) throw new Failure('storage-hung', error.message);
+  return { code: ReturnCode.degraded, id: error.id, reason: error.message };
 }
 
 /** A full disk is only "degraded": another node would find it full too. Throws any other error. */

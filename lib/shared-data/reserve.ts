@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { localAccounts } from '../host/accounts';
-import { readMounts } from '../host/storage/mounts';
-import { mountBehindLinks, sharedStorage } from '../host/storage/storage';
+import { mountBehindLinks, readMounts } from '../host/storage/mounts';
+import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import type { Log } from '../ocf/log';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';

@@ -1,38 +1,14 @@
 import { type DrbdState, drbdStates } from '../host/storage/drbd';
-import type { ActionContext, Outcome } from '../ocf/agent';
-import { type Deadline, raceTimeout } from '../ocf/deadline';
-import { exitReasons } from '../ocf/exit-reasons';
-import { Failure } from '../ocf/failure';
-import { ReturnCode } from '../ocf/return-codes';
+import type { Deadline } from '../ocf/deadline';
 
 // When the passive node or its disk fails, writes on the active one wait until DRBD has given up on it, and then until it is fenced. A
 // monitor that failed meanwhile would cause a stop that cannot succeed either, and Pacemaker would fence the only node with current data.
-//
-// DRBD drops a peer that answers pings but completes no write after ko-count times timeout, by default 42 s. No monitor's timeout allows
-// for that, so a monitor does not wait for it: each one is degraded for as long as the peer is stalled.
 
 /** A peer that completes no request for this long is stalled. */
 const stalledSeconds = 3;
-/** The part of the monitor's timeout that is reserved for watching DRBD. */
-const watchMs = (stalledSeconds + 2) * 1000;
-
-/** The outcome of a monitor; "degraded" where it fails or hangs while DRBD holds writes back. */
-export async function unlessSuspended(
-  monitor: Promise<Outcome>,
-  { deadline }: Pick<ActionContext, 'deadline'>,
-  states: typeof drbdStates = drbdStates,
-): Promise<Outcome> {
-  const isWell = monitor.then(
-    () => true,
-    (error: unknown) => error instanceof Failure && exitReasons[error.id].onlyDegrades,
-  );
-  if (await raceTimeout(isWell, deadline.reserving(watchMs).remaining(), false)) return monitor;
-  const reason = await whyWritesWait(deadline, states).catch(() => undefined);
-  return reason === undefined ? monitor : { code: ReturnCode.degraded, id: 'storage-suspended', reason };
-}
 
 /** Looks for a promoted resource that is suspended, or whose peer is stalled or lost while writes wait for it. */
-async function whyWritesWait(deadline: Deadline, states: typeof drbdStates): Promise<string | undefined> {
+export async function whyWritesWait(deadline: Deadline, states = drbdStates): Promise<string | undefined> {
   const patience = deadline.reserving(1000);
   let waiting: readonly DrbdState[] = [];
   for (let seconds = 0; ; seconds++) {

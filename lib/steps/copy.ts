@@ -5,8 +5,8 @@ import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
 import { bytesText, type TreeSize, treeSize } from '../host/storage/directory';
 import { reachablePath, runIn, type Tree } from '../host/storage/local-tree';
-import { lacksAttributes, type Mount, mountOf, readMounts } from '../host/storage/mounts';
-import { pathBehindLinks, sharedStorage } from '../host/storage/storage';
+import { lacksAttributes, type Mount, mountOf, pathBehindLinks, readMounts } from '../host/storage/mounts';
+import { sharedStorage } from '../host/storage/storage';
 import {
   literalPattern,
   mountsBelow,

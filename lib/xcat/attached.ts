@@ -1,12 +1,13 @@
 import { isBelow } from '../host/files/paths';
 import { processStartTime } from '../host/programs/processes';
 import { bootId, ResourceMemory } from '../host/run-state';
+import { patientAction } from '../host/standstill';
 import { type Attachment, notAttached } from '../host/storage/attachment';
-import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
 import { replacementAt } from '../host/storage/replacement';
-import { sharedStorage, stuckChild } from '../host/storage/storage';
+import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { stuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
+import { Failure, succeeds } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { configurationDirectory } from './layout';
 import { localSet } from './records/local-set';
@@ -16,8 +17,6 @@ const memory = new ResourceMemory<AttachedSet>('shareddata', 'xcat-shareddata', 
   directory: 'string',
   attachments: 'list',
 });
-/** The longest that healthy storage needs for one small request. A network server (`far`) may be busy with a copy. */
-const quickMs = { near: 2000, far: 5000 };
 
 /** What a resource of xcat-shareddata attached on this node since this boot; written before the first path is touched. */
 export interface AttachedSet {
@@ -115,14 +114,14 @@ export function isStorageWaiting(): boolean {
   return attachedSets().some(({ directory }) => stuckChild(directory) !== undefined);
 }
 
-/** Whether every attached shared directory answers promptly; true if none is attached. */
+/** What a stop needs after it has waited for the storage in vain, ms. */
+const stoppingMs = 40_000;
+
+/** Whether every attached shared directory answers; true if none is attached. A stop waits out a pause. */
 export async function sharedStorageAnswers(): Promise<boolean> {
-  const questions = attachedSets().map(({ directory }) => {
-    const limit = quickMs[isNetworkMount(mountOf(readMounts(), directory)) ? 'far' : 'near'];
-    return sharedStorage(directory, Deadline.in(limit), limit).kinds([directory]);
-  });
-  return Promise.all(questions).then(
-    () => true,
-    () => false,
+  const left = patientAction()?.deadline.remaining() ?? 0;
+  const deadline = Deadline.in(Math.max(storageLimitMs, left - stoppingMs));
+  return succeeds(
+    Promise.all(attachedSets().map(({ directory }) => sharedStorage(directory, deadline).kinds([directory]))),
   );
 }

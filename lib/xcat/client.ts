@@ -1,7 +1,8 @@
 import { trimSlash } from '../host/files/paths';
 import { listenersAmong } from '../host/network/ports';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
-import { rememberStuckChild, sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { rememberStuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { type Activity, ActivityWatch, forgetBlocked, mainProcesses } from './activity';

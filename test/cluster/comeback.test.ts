@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'tap';
 import { siteChoices } from '../campaign/campaign';
-import { DeadStorage } from '../conformance/dead-storage';
+import { DeadStorage, setStallTimeout } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { haveFencingRefused, seeConflicts, testRandomFaults } from './random-faults';
@@ -131,6 +131,7 @@ test('fencing is refused more than ten times: with --tune-cluster, Pacemaker goe
 test("a banned passive node takes over when the active node's storage hangs", async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
+  await setStallTimeout(here, '15s');
   await there.run(['attrd_updater', '--name', 'fail-count-xcat-vip#start_0', '--update', 'INFINITY']);
   const isReported = async () => (await here.exec(['xcatha-setup', 'status'])).stdout.includes('cannot fail over');
   await waitUntil(isReported, limitMs, 'status reports the ban');
@@ -139,6 +140,7 @@ test("a banned passive node takes over when the active node's storage hangs", as
   t.notOk(here.hasPower(), 'the node that may still write was fenced');
   await here.boot();
   await site.lab.cluster.waitQuorate();
+  await setStallTimeout(there, '120s');
 });
 
 test('a damaged table is a permanent failure on both nodes, and DNS and DHCP keep running', async (t) => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { DeadStorage } from '../conformance/dead-storage';
+import { DeadStorage, setStallTimeout } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './findings';
@@ -177,6 +177,7 @@ async function fillBlocks(): Promise<void> {
 /** The other node is in standby meanwhile: when it starts, Pacemaker has long erased the attributes of this one. */
 async function hangAndStopPacemaker(): Promise<DeadStorage> {
   await site.setStandby(site.other(active), 'on');
+  await setStallTimeout(active, '15s');
   const storage = await DeadStorage.at(active, directory);
   await active.run(['systemctl', 'stop', 'pacemaker'], limit);
   return storage;

@@ -78,9 +78,9 @@ export class AgentNode {
     return outcomeOf(result);
   }
 
-  /** Runs a recurring monitor. */
+  /** Runs a recurring monitor. It may use 20 s of its timeout. */
   monitor(agent: AgentName, parameters: Parameters = {}, depth = 0): Promise<CallResult> {
-    return this.call(agent, 'monitor', parameters, { interval: 10_000, depth });
+    return this.call(agent, 'monitor', parameters, { interval: 10_000, depth, timeoutMs: 25_000 });
   }
 
   /** Starts an action and kills it and its children, as the cluster does, `afterMs` after it began. Returns when it is gone. */

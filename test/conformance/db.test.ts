@@ -120,7 +120,7 @@ async function deadStorage(t: Test, agents: AgentNode): Promise<void> {
   const dead = await DeadStorage.at(agents.node, mounted);
   for (const depth of [0, 10]) {
     const failed = await agents.monitor(agent, {}, depth);
-    ends(t, failed, 1, 'storage-hung', `depth ${depth}`);
+    ends(t, failed, 190, 'storage-waits', `depth ${depth}`);
   }
   t.equal((await stuckProcesses(agents.node)).length, 1, 'one child is stuck');
   const stopped = await agents.call(agent, 'stop');

@@ -73,3 +73,18 @@ export class DeadStorage {
     return mounts.split('\n').some((line) => line.split(' ')[4] === this.path && line.includes(' - fuse '));
   }
 }
+
+/** Sets stall_timeout on the resources that wait for the storage, and waits until they have reloaded it. */
+export async function setStallTimeout(node: LabNode, value: string): Promise<void> {
+  for (const resource of ['xcat-shareddata', 'xcat-db', 'xcat-services', 'xcat-network'])
+    await node.run([
+      'crm_resource',
+      '--resource',
+      resource,
+      '--set-parameter',
+      'stall_timeout',
+      '--parameter-value',
+      value,
+    ]);
+  await node.run(['crm_resource', '--wait'], { timeoutMs: 240_000 });
+}

@@ -2,7 +2,7 @@ import { type Test, test } from 'tap';
 import { namesSnapshot, treeSnapshot } from '../cluster/picture';
 import type { FaultAction } from '../faults/table';
 import { waitUntil } from '../lab/processes';
-import { type AgentName, type AgentNode, agentNode, type CallResult, type Parameters } from './agent-node';
+import { type AgentName, type AgentNode, agentNode, type CallResult, ends, type Parameters } from './agent-node';
 import { fault } from './faults';
 import { mounted } from './shareddata/stage';
 import { stuckProcesses } from './sickstorage';
@@ -16,6 +16,9 @@ const parameters: Readonly<Record<AgentName, Parameters>> = {
   'xcat-db': {},
   'xcat-services': {},
 };
+
+/** Shorter than a monitor waits for the storage, so that its first wait is already too long. */
+const impatient = { stall_timeout: '4s' };
 
 const paths = ['/install', '/etc/xcat', '/root/.xcat', '/tftpboot'];
 
@@ -36,6 +39,25 @@ for (const storage of storages) {
     t.equal(await snapshot(agents), before, 'the node is as it was');
   });
 }
+
+test('a pause of the storage fails no monitor, and a stop waits for its end', async (t) => {
+  const agents = await lab;
+  const { node } = agents;
+  const [storage] = storages;
+  await storage.prepare(node);
+  for (const agent of members) await succeed(t, agents, agent, 'start');
+  await storage.injectFault(node);
+  for (const agent of members.slice(1)) ends(t, await act(agents, agent, 'monitor 10'), 190, 'storage-waits', agent);
+  const since = `@${Math.floor(Date.now() / 1000)}`;
+  const log = () => node.run(['journalctl', '--since', since, '--output=cat']);
+  const stop = agents.call('xcat-services', 'stop', {}, { ...limits('stop'), env: { HA_logfacility: 'daemon' } });
+  await waitUntil(async () => (await log()).includes('waiting for the storage under'), 120_000, 'the stop waits');
+  await recovers(agents, storage);
+  t.equal((await stop).code, 0);
+  t.notMatch(await log(), /SIGKILL|9\/KILL|was not saved/, 'the stop was graceful');
+  for (const agent of [...members].reverse()) await succeed(t, agents, agent, 'stop');
+  await storage.remove(node);
+});
 
 test('stop fails while an xcatd process is blocked on hung storage', async (t) => {
   const agents = await lab;
@@ -113,7 +135,7 @@ async function monitored(t: Test, agents: AgentNode, storage: Storage): Promise<
 async function stopped(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   await storage.injectFault(agents.node);
   for (const agent of members)
-    for (const action of ['monitor', 'monitor 10'] as const) await act(agents, agent, action);
+    for (const action of ['monitor', 'monitor 10'] as const) await act(agents, agent, action, storage);
   await atMostOneStuck(t, agents, 'all together');
   for (const agent of [...members].reverse()) {
     await meets(t, agents, storage, agent, 'stop');
@@ -144,7 +166,12 @@ async function started(t: Test, agents: AgentNode, storage: Storage): Promise<vo
 /** Stop must also remove bind mounts of failed storage. */
 async function bound(t: Test, agents: AgentNode, storage: Storage): Promise<void> {
   const call = (action: 'start' | 'stop') =>
-    agents.call('xcat-shareddata', action, { ...parameters['xcat-shareddata'], attach: 'bind' }, limits(action));
+    agents.call(
+      'xcat-shareddata',
+      action,
+      { ...parameters['xcat-shareddata'], ...impatient, attach: 'bind' },
+      limits(action),
+    );
   t.equal((await call('start')).code, 0, 'start');
   await storage.injectFault(agents.node);
   const outcome = await call('stop');
@@ -163,7 +190,7 @@ async function meets(
   agent: AgentName,
   action: FaultAction,
 ): Promise<void> {
-  fault(t, await act(agents, agent, action), row(storage, agent, action));
+  fault(t, await act(agents, agent, action, storage), row(storage, agent, action));
 }
 
 function row({ situation, answers }: Storage, agent: AgentName, action: FaultAction) {
@@ -178,11 +205,12 @@ async function succeed(t: Test, agents: AgentNode, agent: AgentName, action: Fau
   t.equal(code, 0, `${agent} ${action}${reason === undefined ? '' : `: ${reason}`}`);
 }
 
-function act(agents: AgentNode, agent: AgentName, action: FaultAction): Promise<CallResult> {
-  if (action === 'monitor' || action === 'monitor 10') {
-    return agents.monitor(agent, parameters[agent], action === 'monitor' ? 0 : 10);
-  }
-  return agents.call(agent, action === 'probe' ? 'monitor' : action, parameters[agent], limits(action));
+/** Under hung storage, and in every stop, the standstill may only be short. */
+function act(agents: AgentNode, agent: AgentName, action: FaultAction, storage?: Storage): Promise<CallResult> {
+  const given = { ...parameters[agent], ...((storage === storages[0] || action === 'stop') && impatient) };
+  if (action === 'monitor' || action === 'monitor 10')
+    return agents.monitor(agent, given, action === 'monitor' ? 0 : 10);
+  return agents.call(agent, action === 'probe' ? 'monitor' : action, given, limits(action));
 }
 
 function limits(action: FaultAction): { timeoutMs: number } {

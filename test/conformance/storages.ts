@@ -21,14 +21,15 @@ export interface Storage {
 }
 
 const hung: Answer = [1, 'storage-hung'];
+const waits: Answer = [190, 'storage-waits'];
 const broken: Answer = [1, 'storage-error'];
 
 /** All storage faults. */
 export const storages: readonly Storage[] = [
   served('the shared directory does not answer (a dead NFS server)', 'hangs', {
     'xcat-shareddata': { monitor: hung, 'monitor 10': hung, start: hung },
-    'xcat-db': { monitor: hung, 'monitor 10': hung, start: hung },
-    'xcat-services': { 'monitor 10': hung, start: hung },
+    'xcat-db': { monitor: waits, 'monitor 10': waits, start: hung },
+    'xcat-services': { 'monitor 10': waits, start: hung },
   }),
   served('the shared directory answers with errors (EIO)', 'fails', {
     'xcat-shareddata': { monitor: broken, 'monitor 10': broken, start: broken },

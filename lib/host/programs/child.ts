@@ -58,7 +58,7 @@ export async function runChild(
   words: readonly string[],
   input: string | undefined,
   limitMs: number,
-  overtime?: (exited: Promise<unknown>) => Promise<void>,
+  overtime?: (pid: number, exited: Promise<unknown>) => Promise<void>,
 ): Promise<ChildResult | { readonly late: number | undefined }> {
   const stdin = input === undefined ? 'ignore' : scratchFile(input);
   const stdout = scratchFile();
@@ -66,7 +66,8 @@ export async function runChild(
   try {
     const { pid, exited } = await startChild(words, [stdin, stdout, stderr]);
     let code = await raceTimeout(exited, limitMs, 'late');
-    if (code === 'late' && overtime) code = await overtime(exited).then(() => raceTimeout(exited, 0, 'late'));
+    if (code === 'late' && pid !== undefined && overtime)
+      code = await overtime(pid, exited).then(() => raceTimeout(exited, 0, 'late'));
     if (code === 'late') return { late: pid };
     return { code, stdout: contentOf(stdout), stderr: code === 0 ? '' : contentOf(stderr) };
   } finally {

@@ -42,6 +42,13 @@ export function isRunnable(pid: number): boolean {
   return statFields(pid)?.[0] === 'R';
 }
 
+/** Whether a thread of a process is in one of these states: R runs or waits for a processor, and D waits for I/O. */
+export function hasThreadIn(pid: number, ...states: readonly ('R' | 'D')[]): boolean {
+  return namesIn(`${pid}/task`).some((thread) =>
+    states.some((one) => one === statFields(`${pid}/task/${thread}`)?.[0]),
+  );
+}
+
 /** A number that grows whenever a process computes, reads or writes: the sum of its processor time and its counters of I/O. */
 export function workDone(pid: number): number {
   const counters = [...(statFields(pid)?.slice(11, 13) ?? []), ...(textOf(`${pid}/io`).match(/\d+/g) ?? [])];

@@ -4,8 +4,9 @@ import type { Readable } from 'node:stream';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
+import { patientAction } from '../standstill';
 import { errorLine } from './error-line';
-import { identify, killProcess } from './processes';
+import { hasThreadIn, identify, killProcess } from './processes';
 import { shellWord } from './shell-word';
 
 /** How a command ended. Output is complete unless it timed out; the final newline is taken off. */
@@ -119,8 +120,13 @@ export async function run(program: string, args: readonly string[], options: Run
   if (stop?.aborted) end();
   stop?.addEventListener('abort', end);
   const drained = new Promise((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
-  const limit = deadline?.limit(timeoutMs) ?? timeoutMs;
-  const timedOut = (await raceTimeout(Promise.race([child, drained]), limit, 'late')) === 'late';
+  const isLate = async (by = deadline) =>
+    (await raceTimeout(Promise.race([child, drained]), by?.limit(timeoutMs) ?? timeoutMs, 'late')) === 'late';
+  let timedOut = await isLate();
+  // A start or a stop does not give up on a program that only lacks a processor.
+  const patience = patientAction() && (deadline ?? patientAction()?.deadline);
+  while (timedOut && patience && !patience.passed() && hasThreadIn(child.pid ?? 0, 'R'))
+    timedOut = await isLate(patience);
   stop?.removeEventListener('abort', end);
   if (timedOut) kill('SIGKILL');
   // With the pipes closed, execa returns what it has read as soon as the process is gone.

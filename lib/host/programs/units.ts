@@ -3,13 +3,17 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { namesIn } from '../files/local-file';
-import { hasEnded } from './processes';
+import { endStandstill, noteStandstill, patientAction, stallTimeoutMs } from '../standstill';
+import { hasStorageStalled } from '../storage/stuck-child';
+import { hasEnded, hasThreadIn, workDone } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';
 import { installedUnit, type Trigger, unitName } from './unit-files';
 import { unitError } from './unit-log';
 import { unitEnded, unitProcesses } from './unit-processes';
 
-function systemctl(words: readonly string[], deadline: Deadline, timeoutMs = 5000): Promise<CommandResult> {
+/** A start or a stop waits for a slow systemd, unless dead storage may be blocking it. */
+function systemctl(words: readonly string[], deadline: Deadline, limitMs?: number): Promise<CommandResult> {
+  const timeoutMs = limitMs ?? (patientAction() && !hasStorageStalled() ? stallTimeoutMs() : 5000);
   return run('systemctl', words, { deadline, timeoutMs });
 }
 
@@ -130,6 +134,30 @@ export function isChanging(state: string, since: number, now: number): boolean {
 }
 
 /**
+ * Gives a unit more time to meet a condition, as long as it is held up by the disk or the processor: `ms` again after each time that it is.
+ * Gives up when the unit or the storage has stood still for `stall_timeout`. Returns whether the condition holds.
+ */
+export async function waitWhileHeldUp(
+  unit: string,
+  condition: () => boolean,
+  ms: number,
+  deadline: Deadline,
+): Promise<boolean> {
+  const subject = `unit+${unit}`;
+  const isHeldUp = () => {
+    const blocked = unitProcesses(unit).filter((pid) => hasThreadIn(pid, 'D', 'R'));
+    if (blocked.length === 0 || hasStorageStalled()) return false;
+    return !noteStandstill(subject, blocked.map((pid) => `${pid}:${workDone(pid)}`).join()).isTooLong;
+  };
+  while (!condition() && !deadline.passed() && isHeldUp()) await waitUntil(condition, deadline.within(ms));
+  if (condition()) endStandstill(subject);
+  return condition();
+}
+
+/** Reserved for killing a unit that has not stopped, ms. */
+const killingMs = 30_000;
+
+/**
  * Stops a unit and its sockets: first gracefully, then with SIGKILL, and verifies that no process is left. In between, the main process is
  * sent `hurry`, the daemon's signal for an immediate shutdown, if it has one. The unit is not left failed.
  * @throws Failure `unit-stop` if processes remain.
@@ -140,6 +168,7 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
   const ask = () => askToStop([...sockets, unitName(unit)], deadline, politeMs);
   // A unit in auto-restart has no process but would be started again: so systemd is told to stop it even when nothing runs.
   const { code, timedOut } = await ask();
+  await waitWhileHeldUp(unit, () => unitEnded(unit), politeMs, deadline.reserving(killingMs));
   if (hurry && !unitEnded(unit)) {
     const waitMs = Math.min(15_000, deadline.remaining() / 2);
     await systemctl(['kill', '-s', hurry, '--kill-who=main', `${unit}.service`], deadline);
@@ -188,10 +217,7 @@ async function askToStop(names: readonly string[], deadline: Deadline, timeoutMs
 /** systemctl's exit code for a unit that systemd does not know. */
 const notLoaded = 5;
 
-/**
- * How long to wait for a killed process that is blocked on storage. Keep it short: a stop is tried twice, and the cluster fences the node,
- * so that another can take over, only after the stop has finally failed.
- */
+/** How long a killed process may take to end, unless it is held up, ms. */
 const lastWaitMs = 5000;
 
 /** Kills all processes of a unit, for when a graceful stop might hang on dead storage. @throws Failure `unit-stop` if some remain. */
@@ -199,7 +225,9 @@ export async function killUnit(unit: string, deadline: Deadline): Promise<void> 
   // Send SIGSTOP first, so that no process reacts to the death of another by accessing its data.
   for (const signal of ['STOP', 'KILL']) await systemctl(['kill', '-s', signal, `${unit}.service`], deadline);
   // Reserve some time for reporting the remaining processes.
-  if (await waitUntil(() => unitEnded(unit), deadline.reserving(500).within(lastWaitMs))) return;
+  const [hasGone, patience] = [() => unitEnded(unit), deadline.reserving(500)];
+  await waitUntil(hasGone, patience.within(lastWaitMs));
+  if (await waitWhileHeldUp(unit, hasGone, lastWaitMs, patience)) return;
   const pids = unitProcesses(unit)
     .filter((pid) => !hasEnded(pid))
     .join(', ');

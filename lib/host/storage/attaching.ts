@@ -15,8 +15,8 @@ import { freeName, isBelow, isThere, linkTarget } from '../files/paths';
 import { processesUsing } from '../programs/processes';
 import { failureText, run } from '../programs/run';
 import { type AttachMode, type Attachment, asidePath, attachmentState, isBound, newerPath } from './attachment';
-import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, readMounts } from './mounts';
-import { pathBehindLinks, rememberStuckChild, stuckChild } from './storage';
+import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, pathBehindLinks, readMounts } from './mounts';
+import { rememberStuckChild, stuckChild } from './stuck-child';
 import { isPseudo, mountsBelow, mountText, outermost, pseudoMountsBelow } from './submounts';
 import {
   endProcessesUsing,

@@ -1,30 +1,66 @@
-import { type Deadline, raceTimeout } from '../../ocf/deadline';
+import { type Deadline, raceTimeout, waitUntil } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { runChild } from '../programs/child';
-import { identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
+import { hasThreadIn, identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
 import { ResourceMemory } from '../run-state';
+import { measuredLoad, patientAction, type RunningAction } from '../standstill';
 import { type Mount, readMounts } from './mounts';
 import { leaseSeconds } from './nfs-statistics';
+import { endChildStandstill, noteChildStandstill } from './stuck-child';
 
-// An NFSv4 server delays access to a file while another client holds a delegation or a lock on it: if that client is dead, until its lease
-// has expired. To the process that waits, this looks like storage that hangs. The difference is that the server still accepts other writes.
+// Why a request to the storage is late, and how a start or a stop waits for it. Nothing loads this while the storage answers.
 
-/** The start action that this process runs. */
-export interface StartAction {
-  readonly instance: string;
-  readonly log: { info(text: string): void; warning(text: string): void };
-}
+/** What holds a child up. `host`: it lacks a processor, or was stalled together with this process. */
+export type Delay = 'lease' | 'storage' | 'host';
 
-/** A request on NFSv4 that is taking long. */
-export interface SlowRequest {
-  readonly mount: Mount;
+export interface LateRequest {
+  readonly directory: string;
   /** The files that it works on, for the log. */
   readonly subject: string;
-  readonly exited: Promise<unknown>;
-  /** When its own time limit ends. */
+  /** Set on NFSv4. */
+  readonly mount: Mount | undefined;
+  /** Its own time limit, and when that ends. */
+  readonly ms: number;
   readonly limit: Deadline;
-  /** The deadline of the action. */
+  /** The deadline of the caller. */
   readonly deadline: Deadline;
+}
+
+/** Waits for a late child as long as the running action should. Returns what holds it up, which means nothing if it has ended. */
+export async function awaitLateChild(request: LateRequest, pid: number, exited: Promise<unknown>): Promise<Delay> {
+  const { directory, mount, ms, deadline } = request;
+  if (mount && (await awaitLease(request, mount, exited))) return 'lease';
+  const child = identify(pid);
+  noteChildStandstill(directory, pid, ms / 1000);
+  if (child && !(await outwait(directory, child, deadline)) && (await staysAsleep(pid, exited))) return 'storage';
+  endChildStandstill(pid);
+  // The exit of a child that /proc shows as ended may not have been reported yet.
+  if (!identify(pid)) await raceTimeout(exited, pauseMs, undefined);
+  return 'host';
+}
+
+/** Being late does not show that a child is blocked. It must also be seen asleep, several times in a row. */
+async function staysAsleep(pid: number, exited: Promise<unknown>): Promise<boolean> {
+  for (let looks = 0, asleep = 0; looks < 10; looks++) {
+    if ((await raceTimeout(exited, 100, 'late')) !== 'late') return false;
+    asleep = hasThreadIn(pid, 'R') ? 0 : asleep + 1;
+    if (asleep === 3) return true;
+  }
+  return false;
+}
+
+/** Reserved for the rest of a start or stop that has waited in vain, ms. */
+const finishingMs = 15_000;
+
+/** A start or a stop waits for a child until it has stood still for `stall_timeout`. Returns whether it has ended. */
+export async function outwait(directory: string, child: ProcessIdentity, deadline: Deadline): Promise<boolean> {
+  const action = patientAction();
+  const isOver = () => !stillRuns(child) || noteChildStandstill(directory, child.pid).isTooLong;
+  if (action && !isOver()) {
+    const withdraw = announce(action, `waiting for the storage under ${directory} (${measuredLoad()})`);
+    await waitUntil(isOver, deadline.within(action.deadline.reserving(finishingMs).remaining())).finally(withdraw);
+  }
+  return !stillRuns(child);
 }
 
 /** The client retries a delayed request every 15 s and a lock every 30 s, so either can outlast the lease, s. */
@@ -36,24 +72,30 @@ const writeLimitMs = 15_000;
 const reportingMs = 1000;
 
 /**
- * Waits for a request until its limit or, during a start, for a whole lease if the server is responsive. Returns whether it is responsive.
+ * An NFSv4 server delays access to a file while another client holds a delegation or a lock on it: if that client is dead, until its lease
+ * has expired. Unlike storage that hangs, the server still accepts other writes. Returns whether it does. A start or a stop then waits for
+ * a whole lease.
  */
-export async function awaitSlowRequest(request: SlowRequest, starter: StartAction | undefined): Promise<boolean> {
-  const { mount, subject, exited, limit, deadline } = request;
+async function awaitLease(
+  { subject, limit, deadline }: LateRequest,
+  mount: Mount,
+  exited: Promise<unknown>,
+): Promise<boolean> {
+  const action = patientAction();
   const endsWithin = async (ms: number) => (await raceTimeout(exited, ms, 'late')) !== 'late';
   const works = await acceptsWrites(mount, limit.remaining());
-  if ((await endsWithin(limit.remaining())) || !works || !starter) return works;
+  if ((await endsWithin(limit.remaining())) || !works || !action) return works;
   const lease = leaseSeconds(mount);
   const patience = deadline.reserving(reportingMs).within(1000 * (lease + retrySeconds));
   if (patience.passed()) return true;
   const cause = `it keeps the delegations and locks of a failed node until their lease of ${lease} s expires`;
-  const withdraw = announce(starter, `waiting for the NFS server to release ${subject}: ${cause}`);
+  const withdraw = announce(action, `waiting for the NFS server to release ${subject}: ${cause}`);
   try {
     while (!(await endsWithin(patience.limit(pauseMs)))) {
       if (patience.passed()) return true;
       if (patience.remaining() > writeLimitMs && !(await acceptsWrites(mount, writeLimitMs))) return false;
     }
-    starter.log.info(`the NFS server has released ${subject}`);
+    action.log.info(`the NFS server has released ${subject}`);
     return true;
   } finally {
     withdraw();
@@ -79,7 +121,7 @@ const memory = new ResourceMemory<Waiting>('nfs-wait', '', { text: 'string' });
 const waits: string[] = [];
 
 /** Logs a wait and records it for `status`. Returns a function that removes the record. A full /run does not fail the start. */
-function announce({ instance, log }: StartAction, text: string): () => void {
+function announce({ instance, log }: RunningAction, text: string): () => void {
   const note = () => {
     if (waits.length === 0) memory.forget(instance);
     else memory.remember(instance, { process: identify(process.pid), text: `${instance} is ${waits[0]}` });
@@ -93,7 +135,7 @@ function announce({ instance, log }: StartAction, text: string): () => void {
   };
 }
 
-/** What the starts on this node are waiting for, a sentence for each resource. */
+/** What the starts and stops on this node are waiting for, a sentence for each resource. */
 export function leaseWaits(): string[] {
   return memory.all().flatMap((wait) => (wait.process && stillRuns(wait.process) ? [wait.text] : []));
 }

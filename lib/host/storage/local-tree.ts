@@ -1,9 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { type CommandResult, type RunOptions, run, runOk } from '../programs/run';
 import { type Attachment, asidePath, attachmentState, isBound } from './attachment';
-import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
+import { isSingleNodeFileSystem, type Mount, mountAt, pathBehindLinks, readMounts } from './mounts';
 import { inNamespace } from './namespaces';
-import { pathBehindLinks } from './storage';
 import { mountsBelow } from './submounts';
 
 // Access to this node's own content of a path, also while the shared data covers it.

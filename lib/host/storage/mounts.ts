@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { decodeOctalEscapes } from '../files/paths';
+import { dirname, join, resolve } from 'node:path';
+import { decodeOctalEscapes, linkTarget } from '../files/paths';
 
 /** One line of /proc/self/mountinfo (proc(5)). */
 export interface Mount {
@@ -137,3 +138,27 @@ export function fileSystemProblem(
 
 /** The remedy for both grades of fileSystemProblem. */
 export const fileSystemAdvice = 'use a cluster file system, or a file system on shared or replicated storage';
+
+/** Returns the mount that a path leads to. Only links on the root file system are followed, so no other file system is accessed. */
+export function mountBehindLinks(mounts: readonly Mount[], path: string): Mount | undefined {
+  return followLinks(mounts, path).mount;
+}
+
+/** Resolves a path in the same way, so that it can be compared with the mount table. */
+export function pathBehindLinks(mounts: readonly Mount[], path: string): string {
+  return followLinks(mounts, path).path;
+}
+
+function followLinks(mounts: readonly Mount[], path: string, depth = 0): { path: string; mount: Mount | undefined } {
+  const names = path.split('/').filter(Boolean);
+  for (const index of names.keys()) {
+    const place = `/${names.slice(0, index + 1).join('/')}`;
+    const mount = mountOf(mounts, place);
+    if (mount?.mountPoint !== '/') return { path, mount };
+    const target = linkTarget(place);
+    if (target === undefined || depth > 8) continue;
+    const behind = join(resolve(dirname(place), target), ...names.slice(index + 1));
+    return followLinks(mounts, behind, depth + 1);
+  }
+  return { path, mount: mountOf(mounts, '/') };
+}

@@ -1,16 +1,15 @@
-import { dirname, join, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { jsonValue, withFields } from '../files/json';
-import { linkTarget } from '../files/paths';
 import { type ChildResult, runChild } from '../programs/child';
-import { asIdentity, identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
+import { killProcess } from '../programs/processes';
 import { selfCommand } from '../programs/self';
-import { forget, recall, remember, remembersWithPrefix } from '../run-state';
-import { runningAction } from '../standstill';
-import { type Mount, mountOf, readMounts } from './mounts';
+import { measuredLoad, patientAction, runningAction } from '../standstill';
+import type { Delay } from './delays';
+import { type Mount, mountBehindLinks, readMounts } from './mounts';
 import type { ChildRequest } from './storage-child';
+import { endChildStandstill, noteChildStandstill, rememberStuckChild, stuckChild } from './stuck-child';
 
 /** What is asked of shared storage. */
 type StorageRequest =
@@ -31,21 +30,22 @@ interface Answers {
 
 type StorageAnswer<Op extends string> = Op extends keyof Answers ? Answers[Op] : object;
 
-/** The time limit for one small read or write on the shared directory, in ms. */
+/** How long a monitor or a command waits for one small read or write on the shared directory, in ms. */
 export const storageLimitMs = 5000;
 
 /**
  * A shared directory; all access goes through here. Dead storage blocks a process for ever, even against SIGKILL, so a child process does
- * the work and is abandoned after a timeout. While that child hangs, the storage counts as hung and no second child is started.
+ * the work. While an abandoned child still waits, no second one is started.
  *
- * Each operation throws Failure `storage-hung` on a timeout, and `storage-delayed` if a responsive NFSv4 server delays it. All but `run`
- * throw `storage-full` if there is no space, and `storage-error` for any other system error.
+ * A start or a stop waits for an answer until the storage has stood still for `stall_timeout`, and a command for `limitMs`; then they throw
+ * Failure `storage-hung`. A monitor throws `storage-waits` after `limitMs`. The Failure is `storage-delayed` if a responsive NFSv4 server
+ * delays the request, and `timeout` if the storage is not to blame. All operations but `run` throw `storage-full` if there is no space, and
+ * `storage-error` for any other system error.
  */
 export class SharedStorage {
   constructor(
     readonly directory: string,
     readonly deadline: Deadline,
-    /** For each operation. */
     private readonly limitMs: number,
   ) {}
 
@@ -82,10 +82,11 @@ export class SharedStorage {
   /** Performs any request, including the rarer ones of storage-child.ts. */
   async perform<R extends StorageRequest>(request: R): Promise<StorageAnswer<R['op']>> {
     const { directory, deadline, limitMs } = this;
-    const limit = waitsForLeasesOn(directory) ? deadline.remaining() : deadline.limit(limitMs);
+    const limit = patientAction() ? deadline.remaining() : deadline.limit(limitMs);
     const tool = toolFor(request, limit);
     const subject = 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory;
-    const answer = tool.read(await boundedChild(directory, { ...tool, subject }, deadline, limitMs));
+    const mayOutlive = runningAction() !== undefined && isHarmlessWhenLate(request);
+    const answer = tool.read(await boundedChild(directory, { ...tool, subject, mayOutlive }, deadline, limitMs));
     if ('error' in answer) throw failureOf(directory, answer.error);
     return answer as StorageAnswer<R['op']>;
   }
@@ -93,6 +94,11 @@ export class SharedStorage {
 
 export function sharedStorage(directory: string, deadline: Deadline, limitMs = storageLimitMs): SharedStorage {
   return new SharedStorage(directory, deadline, limitMs);
+}
+
+/** A monitor overwrites only its own heartbeat. */
+function isHarmlessWhenLate({ op }: StorageRequest): boolean {
+  return ['read', 'kinds', 'probe'].includes(op) || (op === 'overwrite' && !patientAction());
 }
 
 function failureOf(directory: string, error: string): Failure {
@@ -112,48 +118,48 @@ export function nfs4MountOf(path: string): Mount | undefined {
   return mount?.type === 'nfs4' ? mount : undefined;
 }
 
-async function boundedChild(
-  directory: string,
-  { command, input, subject }: Pick<Tool, 'command' | 'input'> & { readonly subject: string },
-  deadline: Deadline,
-  limitMs: number,
-): Promise<ChildResult> {
-  const stuck = stuckChild(directory);
-  if (stuck) throw hung(directory, `process ${stuck.pid} still waits for it`);
+interface Job extends Pick<Tool, 'command' | 'input'> {
+  /** The files that it works on, for messages. */
+  readonly subject: string;
+  /** The child is not killed when it is abandoned. Its end then shows that the storage is slow, and not dead. */
+  readonly mayOutlive?: boolean;
+}
+
+async function boundedChild(directory: string, job: Job, deadline: Deadline, limitMs: number): Promise<ChildResult> {
+  const { command, input, subject, mayOutlive } = job;
+  const earlier = stuckChild(directory);
+  if (earlier && !(await (await import('./delays.js')).outwait(directory, earlier, deadline)))
+    throw lateFailure('storage', directory, subject, earlier.pid);
   const ms = deadline.limit(limitMs);
-  const limit = deadline.within(ms);
-  const mount = nfs4MountOf(directory);
-  let isDelayed = false;
-  // On NFSv4, the second half of the timeout is also used to test whether the server is responsive.
-  const overtime = async (exited: Promise<unknown>) => {
-    const { awaitSlowRequest } = await import('./delays.js');
-    const starter = runningAction()?.name === 'start' ? runningAction() : undefined;
-    isDelayed = mount !== undefined && (await awaitSlowRequest({ mount, subject, exited, limit, deadline }, starter));
+  const request = { directory, subject, mount: nfs4MountOf(directory), limit: deadline.within(ms), ms, deadline };
+  let delay = 'host' as Delay;
+  const overtime = async (pid: number, exited: Promise<unknown>) => {
+    delay = await (await import('./delays.js')).awaitLateChild(request, pid, exited);
   };
-  const answer = await (mount ? runChild(command, input, ms / 2, overtime) : runChild(command, input, ms));
+  // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
+  const answer = await runChild(command, input, request.mount ? ms / 2 : ms, overtime);
   if (!('late' in answer)) return answer;
-  if (answer.late !== undefined) {
-    if (!isDelayed) rememberStuckChild(directory, answer.late);
-    killProcess(answer.late);
+  // If the caller had almost no time left, that says nothing about the storage.
+  if (ms < Math.min(1000, limitMs / 2)) delay = 'host';
+  const failure = lateFailure(delay, directory, subject, answer.late ?? 0);
+  if (answer.late === undefined) throw failure;
+  if (delay !== 'storage' || !mayOutlive || stuckChild(directory)) killProcess(answer.late);
+  if (delay === 'storage') rememberStuckChild(directory, answer.late);
+  if (stuckChild(directory)?.pid !== answer.late) endChildStandstill(answer.late);
+  throw failure;
+}
+
+/** In a monitor these only degrade the resource. xcat-shareddata decides when the storage has been silent for too long. */
+function lateFailure(delay: Delay, directory: string, subject: string, pid: number): Failure {
+  if (delay === 'lease') {
+    const text = `the NFS server delays access to ${subject}; a failed client may hold a delegation until its lease expires`;
+    return new Failure('storage-delayed', text);
   }
-  throw isDelayed ? delayed(subject) : unanswered(directory, ms, limitMs);
-}
-
-/** This failure only degrades a monitor, because a restart would wait for the same file. */
-function delayed(subject: string): Failure {
-  const text = `the NFS server delays access to ${subject}; a failed client may hold a delegation until its lease expires`;
-  return new Failure('storage-delayed', text);
-}
-
-/** The failure of a request that got `ms` of its `limitMs`. If the caller had almost no time left, it does not show that the storage hangs. */
-function unanswered(directory: string, ms: number, limitMs: number): Failure {
-  if (ms >= Math.min(1000, limitMs / 2)) return hung(directory, `no answer within ${ms} ms`);
-  const text = `only ${ms} ms were left to wait for the storage under ${directory}; this host may be overloaded`;
-  return new Failure('storage-hung', text);
-}
-
-function hung(directory: string, detail: string): Failure {
-  return new Failure('storage-hung', `the storage under ${directory} hangs (${detail}); check it and its network`);
+  if (delay === 'host')
+    return new Failure('timeout', `this host did not finish a request to ${directory} in time (${measuredLoad()})`);
+  const { seconds } = noteChildStandstill(directory, pid);
+  const text = `the storage under ${directory} has not answered for ${seconds} s (process ${pid}; ${measuredLoad()})`;
+  return new Failure(runningAction()?.name === 'monitor' ? 'storage-waits' : 'storage-hung', text);
 }
 
 /** The command that performs a request, and the parser of its result. */
@@ -231,53 +237,4 @@ function kindOf(line: string | undefined): PathKind {
   if (line === undefined) return 'absent';
   if (line.startsWith('directory:')) return 'directory';
   return /^regular (empty )?file:/.test(line) ? 'file' : 'other';
-}
-
-const stuckPrefix = 'storage+';
-
-/** The child that still waits for the storage under a directory, whichever action left it behind; undefined when there is none. */
-export function stuckChild(directory: string): ProcessIdentity | undefined {
-  if (!remembersWithPrefix(stuckPrefix)) return undefined; // the common case, and cheaper to check than the mount table
-  const record = stuckRecord(directory);
-  const known = asIdentity(recall(record));
-  if (known && stillRuns(known)) return known;
-  if (known) forget(record);
-  return undefined;
-}
-
-/** Records a hung child, so that no further one is started. Throws system errors. */
-export function rememberStuckChild(directory: string, pid: number): void {
-  const child = identify(pid);
-  if (child) remember(stuckRecord(directory), child);
-}
-
-/** The run state name for a hung child. All directories of a file system share it, since the whole file system hangs. */
-export function stuckRecord(directory: string): string {
-  const mount = mountBehindLinks(readMounts(), directory);
-  // On the local disk each directory has its own record: a local disk that hangs stops the node anyway.
-  return `${stuckPrefix}${mount && mount.mountPoint !== '/' ? mount.device : directory.replaceAll('/', '+')}`;
-}
-
-/** Returns the mount that a path leads to. Only links on the root file system are followed, so no other file system is accessed. */
-export function mountBehindLinks(mounts: readonly Mount[], path: string): Mount | undefined {
-  return followLinks(mounts, path).mount;
-}
-
-/** Resolves a path in the same way, so that it can be compared with the mount table. */
-export function pathBehindLinks(mounts: readonly Mount[], path: string): string {
-  return followLinks(mounts, path).path;
-}
-
-function followLinks(mounts: readonly Mount[], path: string, depth = 0): { path: string; mount: Mount | undefined } {
-  const names = path.split('/').filter(Boolean);
-  for (const index of names.keys()) {
-    const place = `/${names.slice(0, index + 1).join('/')}`;
-    const mount = mountOf(mounts, place);
-    if (mount?.mountPoint !== '/') return { path, mount };
-    const target = linkTarget(place);
-    if (target === undefined || depth > 8) continue;
-    const behind = join(resolve(dirname(place), target), ...names.slice(index + 1));
-    return followLinks(mounts, behind, depth + 1);
-  }
-  return { path, mount: mountOf(mounts, '/') };
 }

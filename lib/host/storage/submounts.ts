@@ -1,5 +1,4 @@
-import { type Mount, mountAt, mountOf, readMounts } from './mounts';
-import { pathBehindLinks } from './storage';
+import { type Mount, mountAt, mountOf, pathBehindLinks, readMounts } from './mounts';
 
 /** File systems that show the running kernel or live in memory: nothing on them is xCAT's data. */
 const pseudoTypes = new Set([

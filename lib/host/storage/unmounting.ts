@@ -4,9 +4,17 @@ import { readLocalFile } from '../files/local-file';
 import { isBelow } from '../files/paths';
 import { ancestors, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
-import { isSingleNodeFileSystem, type Mount, mountAt, mountOf, ownFileSystem, readMounts } from './mounts';
+import {
+  isSingleNodeFileSystem,
+  type Mount,
+  mountAt,
+  mountOf,
+  ownFileSystem,
+  pathBehindLinks,
+  readMounts,
+} from './mounts';
 import { inNamespace, mountsKeeping, type Namespace, otherNamespaces } from './namespaces';
-import { pathBehindLinks, rememberStuckChild } from './storage';
+import { rememberStuckChild } from './stuck-child';
 import { isCovered, mountText, outermost } from './submounts';
 
 // Unmounting what others have mounted in the shared data.

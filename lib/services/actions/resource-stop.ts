@@ -85,7 +85,7 @@ async function saveBeforeStop({ site, services }: Running, roleState: RoleState 
 }
 
 /** Stops the services; all of them, even if one does not stop. @throws Failure `services-stay`. */
-export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => Promise<boolean>): Promise<void> {
+export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Promise<boolean>): Promise<void> {
   const { context, retry, state, roleState, storageAnswers, asked, xcatd, others } = shutdown;
   const stopAll = async (services: readonly ServiceInstance[], how = retry) => {
     const stopOne = (one: ServiceInstance) =>
@@ -106,8 +106,8 @@ export async function stopServices(shutdown: Shutdown, isDatabaseSilent: () => P
   const stopXcatd = async () => {
     const requests = xcatd.length > 0 ? runningRequests() : undefined;
     if (requests?.count) context.log.warning(`stopping xcatd while it is running ${requestsText(requests)}`);
-    // On exit xcatd waits for its database, which is pointless if the database does not respond.
-    const hurried = !storageAnswers || (xcatd.length > 0 && (await isDatabaseSilent()));
+    // On exit xcatd waits for its database, which is pointless if that is dead.
+    const hurried = !storageAnswers || (xcatd.length > 0 && (await isDatabaseLost()));
     return stopAll(xcatd, { ...retry, hurried });
   };
   const failures = (await Promise.all([stopOthers(), stopXcatd()])).flat();

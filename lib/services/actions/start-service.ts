@@ -1,6 +1,6 @@
 import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { restartUnit, startUnit, stopUnit } from '../../host/programs/units';
+import { restartUnit, startUnit, stopUnit, waitWhileHeldUp } from '../../host/programs/units';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf } from '../../ocf/failure';
@@ -153,7 +153,9 @@ function unitsOnLocalData({ name, units }: NonXcatdService): readonly string[] {
 }
 
 async function requireServing(service: NonXcatdService, site: SiteTable, deadline: Deadline): Promise<void> {
-  await waitUntil(() => portProblem(service, site) === undefined, deadline.within(visibleLimitMs), 50);
+  const isListening = () => portProblem(service, site) === undefined;
+  await waitUntil(isListening, deadline.within(visibleLimitMs), 50);
+  await waitWhileHeldUp(service.units[0] ?? '', isListening, visibleLimitMs, deadline);
   const answerProblem = async () => {
     const problem = await askService(service.name, site, deadline);
     return problem && !exitReasons[problem.id].onlyDegrades ? problem : undefined;

@@ -1,6 +1,7 @@
 import { isSuspended, killProcess } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { killUnit, notStoppedUnits, stopUnit } from '../../host/programs/units';
+import { endStandstill, hasStalled } from '../../host/standstill';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
@@ -13,7 +14,7 @@ import type { ServiceInstance } from '../selection';
 import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from '../xcatd/service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
-/** How long a unit may take to stop before it is killed, ms. */
+/** How long a unit may take to stop before it is killed, unless the disk or the processor holds it up, ms. */
 const usualMs = 20_000;
 const hurriedMs = 5000;
 /** The stop timeout for an already killed service, ms. systemd only has to be told not to restart it. */
@@ -23,18 +24,21 @@ const killedMs = 1000;
 export function stopService({ name, units }: ServiceInstance, context: ServiceContext): Promise<void> {
   const { data, politeMs = usualMs } = catalogue[name];
   const worksOnSharedData = name === 'xcatd' || (data !== undefined && data.directories.length > 0);
+  // A service that the monitor has found hung would not react to a signal either.
+  const isHurried = context.hurried || hasStalled(name);
   const work = async (deadline: Deadline) => {
     // The other units depend on the first one.
     for (const unit of [...units].reverse()) {
       // A clean stop writes to the shared data. On dead storage it would hang, and even SIGKILL would not end it.
-      const isToKill = context.hurried && worksOnSharedData;
+      const isToKill = isHurried && worksOnSharedData;
       if (isToKill) await killUnit(unit, deadline);
       const isDeaf = !wakeSuspended(unit);
-      const patience = context.hurried || isDeaf ? hurriedMs : politeMs;
+      const patience = isHurried || isDeaf ? hurriedMs : politeMs;
       const isStopped = stopUnit(unit, deadline, isToKill ? killedMs : patience);
       await (name === 'xcatd' ? speedUpXcatd(isStopped) : isStopped);
     }
     if (name === 'xcatd') await endStrayXcatd(deadline);
+    endStandstill(name);
   };
   return stopWith(name, work, context);
 }

@@ -1,7 +1,6 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
-import { isNetworkMount, mountOf, readMounts } from '../../host/storage/mounts';
-import { pathBehindLinks } from '../../host/storage/storage';
+import { isNetworkMount, mountOf, pathBehindLinks, readMounts } from '../../host/storage/mounts';
 
 /** A path of this node that is not attached. */
 export interface LocalPath {

@@ -4,8 +4,15 @@ import { filesystemsOf } from '../../cluster/state/storage';
 import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { isNetworkMount, type Mount, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
-import { pathBehindLinks, sharedStorage } from '../../host/storage/storage';
+import {
+  isNetworkMount,
+  type Mount,
+  mountOf,
+  ownFileSystem,
+  pathBehindLinks,
+  readMounts,
+} from '../../host/storage/mounts';
+import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';

@@ -1,7 +1,6 @@
 import { join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
-import { isNetworkMount, type Mount, mountOf, readMounts } from '../../host/storage/mounts';
-import { pathBehindLinks } from '../../host/storage/storage';
+import { isNetworkMount, type Mount, mountOf, pathBehindLinks, readMounts } from '../../host/storage/mounts';
 import { isPseudo } from '../../host/storage/submounts';
 import { type Row, siteOf } from '../client';
 import { pathsIn } from '../data-paths';

@@ -112,7 +112,7 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   await storage.becomes('hangs');
   const dead = faulty(server, 'the shared directory does not answer (a dead NFS server)');
   fault(t, await monitor(agents, server), { ...dead, action: 'monitor', code: 0 });
-  const hung = { ...dead, action: 'monitor 10', code: 1, id: 'storage-hung' } as const;
+  const hung = { ...dead, action: 'monitor 10', code: 190, id: 'storage-waits' } as const;
   for (const _time of ['first', 'second']) fault(t, await monitor(agents, server, 10), hung);
   const children = (await stuckProcesses(node)).filter((line) => !line.includes(server.program));
   t.ok(children.length <= 1, `at most one child is left behind: ${children.join('; ')}`);

@@ -48,9 +48,10 @@ export async function readOnlyStorage(t: Test, { agents, node }: Scene): Promise
 
 export async function deadStorage(t: Test, { agents, node }: Scene): Promise<void> {
   for (const attach of ways) {
-    const parameters = { ...data, attach };
+    const parameters = { ...data, attach, stall_timeout: '4s' };
     succeeds(t, await agents.call(agent, 'start', parameters));
     const dead = await DeadStorage.at(node, mounted);
+    ends(t, await agents.monitor(agent, { ...data, attach }), 190, 'storage-waits', `${attach}: within the limit`);
     const failed = await agents.monitor(agent, parameters);
     ends(t, failed, 1, 'storage-hung', `${attach}: monitor`);
     t.equal((await stuckProcesses(node)).length, 1, 'its child is stuck');

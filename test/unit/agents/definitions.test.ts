@@ -47,7 +47,7 @@ test('the guide says which parameters change without a restart', async (t) => {
     guide.split('\n\n').find((text) => text.startsWith('These parameters change without a restart:')) ?? '';
   const named = [...paragraph.matchAll(/`(\w+)`/g)].map((match) => match[1]).sort();
   const rows = definitions.flatMap(({ parameters }) => Object.entries(parameters));
-  t.strictSame(named, rows.flatMap(([name, row]) => (row.reloadable ? [name] : [])).sort());
+  t.strictSame(named, [...new Set(rows.flatMap(([name, row]) => (row.reloadable ? [name] : [])))].sort());
 });
 
 test('the resource type is the name of the file', async (t) => {

@@ -203,6 +203,29 @@ test('an action that runs out of time returns 1 with the exit reason timeout', a
   t.equal(timers.args()[0]?.[1], 200, 'before the cluster would have killed it');
 });
 
+test('a monitor that runs out of time is degraded, but a probe cannot say that the resource runs', async (t) => {
+  const timeout = { OCF_RESKEY_CRM_meta_timeout: '400' };
+  const monitors = [() => new Promise(() => undefined), () => Promise.reject(new Failure('command-timeout', 'ip'))];
+  for (const monitor of monitors) {
+    const recurring = await act(fake({ monitor }), 'monitor', { ...timeout, OCF_RESKEY_CRM_meta_interval: '10000' });
+    t.match(recurring, { code: 190, stderr: /timeout\] / });
+    t.equal((await act(fake({ monitor }), 'monitor', timeout)).code, 1);
+  }
+});
+
+test('the time that the process took to start counts against the timeout', async (t) => {
+  fakeClock(t);
+  let remaining: number | undefined;
+  const agent = fake({
+    start: async (_values, { deadline }) => {
+      remaining = deadline.remaining();
+    },
+  });
+  const env = { OCF_RESKEY_color: 'red', OCF_RESKEY_CRM_meta_timeout: '20000' };
+  await runAction(agent, 'start', { env, release: '', uid: 0, stdout() {}, stderr() {}, elapsedMs: 3000 });
+  t.equal(remaining, 16_000);
+});
+
 test("an action's context has the instance, node, probe flag, depth and deadline", async (t) => {
   fakeClock(t);
   let seen: ActionContext | undefined;
@@ -220,7 +243,7 @@ test("an action's context has the instance, node, probe flag, depth and deadline
     OCF_RESKEY_CRM_meta_timeout: '20000',
   });
   t.match(seen, { instance: 'f1', node: 'mn2', isProbe: false, depth: 10 });
-  t.equal(seen?.deadline.remaining(), 19_000);
+  t.equal(seen?.deadline.remaining(), 16_000);
   await act(agent, 'monitor');
   t.match(seen, { instance: 'fake', node: undefined, isProbe: true, depth: 0 });
 });

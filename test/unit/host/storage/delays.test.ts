@@ -4,17 +4,18 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { withStallTimeout } from '../../../../lib/host/standstill';
 import { leaseWaits } from '../../../../lib/host/storage/delays';
 import { awaitDatabaseFiles, recallDelegations } from '../../../../lib/host/storage/delegations';
 import { readMounts } from '../../../../lib/host/storage/mounts';
 import { leaseSeconds, nfsVersion, returnedDelegations } from '../../../../lib/host/storage/nfs-statistics';
-import { sharedStorage, stuckChild, toolFor } from '../../../../lib/host/storage/storage';
+import { sharedStorage, toolFor } from '../../../../lib/host/storage/storage';
+import { stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { Failure } from '../../../../lib/ocf/failure';
 import { noLog } from '../../../../lib/ocf/log';
 import { startDuringRecall } from '../../../../lib/services/data/delegations';
 import { unknownSite } from '../../../../lib/xcat/client';
+import { inAction } from '../../in-action';
 import { compiledProgram, failureFrom } from '../../support';
 
 // A local directory is listed as an NFSv4 mount. A file lease stands in for a delegation: Linux's NFS server implements one by the other.
@@ -51,11 +52,7 @@ function fixture(t: Test, type = 'nfs4') {
     blocked: (deadline = long()) => sharedStorage(shared, deadline, limitMs).run(['/bin/cat', fifo]),
     /** From now on the write that tests the server fails. */
     breakServer: () => mounts.splice(1, 0, `2 1 0:9 / ${escaped}/file/below rw - nfs4 nas:/ rw`),
-    inStart: (work: () => Promise<unknown>) =>
-      withStallTimeout({ start: async () => void (await work()) }).start(
-        { stall_timeout: 120_000 },
-        { instance: 'xcat-db', log },
-      ),
+    inStart: (work: () => Promise<unknown>) => inAction('start', work, { stallMs: 1000, log }),
   };
 }
 
@@ -121,7 +118,7 @@ test('a server that accepts no write is reported as hung, even during a start', 
   const { blocked, breakServer, inStart, lines } = fixture(t);
   breakServer();
   t.match(await failureFrom(() => inStart(blocked)), { id: 'storage-hung' });
-  t.strictSame(lines, [], 'it was not waited for');
+  t.notMatch(lines.join(), /NFS server/, 'no lease was waited for');
 });
 
 test('a start stops waiting for a lease if the server fails', async (t) => {

@@ -5,9 +5,11 @@ import { type Test, test } from 'tap';
 import { uptimeSeconds } from '../../../../lib/host/clock';
 import { identify } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { recall, remember } from '../../../../lib/host/run-state';
-import { mountBehindLinks, sharedStorage, stuckRecord, toolFor } from '../../../../lib/host/storage/storage';
+import { remember } from '../../../../lib/host/run-state';
+import { mountBehindLinks } from '../../../../lib/host/storage/mounts';
+import { sharedStorage, toolFor } from '../../../../lib/host/storage/storage';
 import { serveStorageRequest } from '../../../../lib/host/storage/storage-child';
+import { stuckChild, stuckRecord } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { fakeClock } from '../../fake-clock';
 import { compiledProgram, failureFrom } from '../../support';
@@ -20,6 +22,12 @@ function fixture(t: Test): string {
   process.env.HA_RSCTMP = join(directory, 'state');
   setSelfCommand(compiledProgram);
   return join(directory, 'shared');
+}
+
+/** A read of it waits for a writer. */
+function fifoIn(shared: string): string {
+  execFileSync('mkfifo', [join(shared, 'fifo')]);
+  return join(shared, 'fifo');
 }
 
 /** Serves a storage request in this process instead of a child. */
@@ -46,34 +54,25 @@ test('a system error is a Failure that names the directory', async (t) => {
   t.match(failure.message, new RegExp(`^${shared}: .*cat: .*Is a directory`));
 });
 
-test('hung storage gives storage-hung within the limit, and the child is killed', async (t) => {
+test('a command gives up on hung storage after its limit, and kills the child', async (t) => {
   const shared = fixture(t);
-  const fifo = join(shared, 'fifo');
-  execFileSync('mkfifo', [fifo]); // a read of it waits for a writer that never comes
-  const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(limitMs), 600).read(fifo));
-  t.equal(failure.id, 'storage-hung');
-  t.match(failure.message, /no answer within 600 ms/);
-  const child = recall(stuckRecord(shared)) as { pid: number } | undefined;
-  t.ok(child, 'it is remembered, in case SIGKILL does not reach it');
-  t.ok(await waitUntil(() => identify(child?.pid ?? 0) === undefined, Deadline.in(limitMs)), 'it has ended');
+  const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(limitMs), 600).read(fifoIn(shared)));
+  t.match(failure, {
+    id: 'storage-hung',
+    message: /has not answered for \d+ s \(process \d+; load [\d.]+, \d+ in I\/O wait\)$/,
+  });
+  const pid = Number(/process (\d+)/.exec(failure.message)?.[1]);
+  t.ok(await waitUntil(() => identify(pid) === undefined, Deadline.in(limitMs)), 'it has ended');
   const read = storageOf(shared).read(join(shared, 'file'));
   t.strictSame(await read, 'text', 'storage that answers again is used again');
 });
 
-test('a deadline shortens the timeout, and a request without time does not blame the storage', async (t) => {
+test('a request without time does not blame the storage', async (t) => {
   const shared = fixture(t);
-  execFileSync('mkfifo', [join(shared, 'fifo')]);
+  const fifo = fifoIn(shared);
   fakeClock(t);
-  const failure = await failureFrom(() => sharedStorage(shared, Deadline.in(300), limitMs).read(join(shared, 'fifo')));
-  t.match(failure, { id: 'storage-hung', message: /^only 300 ms were left .* may be overloaded$/ });
-});
-
-test('storage that is silent for a second counts as hung, also under a shortened timeout', async (t) => {
-  const shared = fixture(t);
-  execFileSync('mkfifo', [join(shared, 'fifo')]);
-  fakeClock(t);
-  const storage = sharedStorage(shared, Deadline.in(1000), limitMs);
-  t.match(await failureFrom(() => storage.read(join(shared, 'fifo'))), { message: /hangs \(no answer within 1000 ms/ });
+  t.match(await failureFrom(() => sharedStorage(shared, Deadline.in(300), limitMs).read(fifo)), { id: 'timeout' });
+  t.equal(stuckChild(shared), undefined);
 });
 
 test('while a child hangs no second one is started', async (t) => {
@@ -82,8 +81,7 @@ test('while a child hangs no second one is started', async (t) => {
   remember(stuckRecord(shared), identify(process.pid));
   setSelfCommand(['/nonexistent/program']);
   const failure = await failureFrom(() => storageOf(shared).read(join(shared, 'file')));
-  t.equal(failure.id, 'storage-hung');
-  t.match(failure.message, `process ${process.pid} still waits for it`);
+  t.match(failure, { id: 'storage-hung', message: `process ${process.pid}` });
 });
 
 test('a child that has exited, or whose pid was reused, does not count as hung', async (t) => {

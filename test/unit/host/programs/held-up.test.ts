@@ -1,0 +1,45 @@
+import fs from 'node:fs';
+import { type Test, test } from 'tap';
+import { waitWhileHeldUp } from '../../../../lib/host/programs/units';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { fakeClock } from '../../fake-clock';
+
+/** A unit with one process, whose state and processor time are functions of the seconds since the test began. */
+function unit(t: Test, state: (seconds: number) => string, ticks = (_seconds: number) => 0) {
+  process.env.HA_RSCTMP = t.testdir({});
+  const clock = fakeClock(t);
+  const seconds = () => clock.now() / 1000;
+  const { readFileSync, readdirSync } = fs;
+  t.capture(fs, 'readFileSync', (path: string, options?: object) => {
+    if (path === '/proc/uptime') return `${1000 + seconds()} 0`;
+    if (path.endsWith('/named.service/cgroup.procs')) return '4242\n';
+    if (!path.startsWith('/proc/4242/')) return readFileSync(path, options);
+    return path.endsWith('/stat') ? `4242 (named) ${state(seconds())} ${'0 '.repeat(10)}${ticks(seconds())} 0` : '';
+  });
+  t.capture(fs, 'readdirSync', (path: string, options?: object) =>
+    path === '/proc/4242/task' ? ['4242'] : path.endsWith('/named.service') ? [] : readdirSync(path, options),
+  );
+  return {
+    seconds,
+    endsAt: (end: number) => waitWhileHeldUp('named', () => seconds() >= end, 20_000, Deadline.in(280_000)),
+  };
+}
+
+test('a unit that waits for the disk for 90 s is given the time to finish afterwards', async (t) => {
+  t.ok(await unit(t, (seconds) => (seconds < 90 ? 'D' : 'S')).endsAt(95));
+});
+
+test('a unit that gets little processor time is waited for beyond stall_timeout', async (t) => {
+  t.ok(await unit(t, () => 'R', Math.floor).endsAt(200));
+});
+
+test('a unit that sleeps gets no more time', async (t) => {
+  const { endsAt, seconds } = unit(t, () => 'S');
+  t.strictSame([await endsAt(1), seconds()], [false, 0]);
+});
+
+test('a unit that stands still in I/O is given up after stall_timeout, and not waited for again', async (t) => {
+  const { endsAt, seconds } = unit(t, () => 'D');
+  t.strictSame([await endsAt(200), seconds()], [false, 120]);
+  t.strictSame([await endsAt(200), seconds()], [false, 120]);
+});
