@@ -117,13 +117,11 @@ function ban(node: string) {
   return { rsc: groupId, node, score: '-INFINITY' };
 }
 
-/** The time to look for the causes. The verdict does not depend on them. */
-const searchMs = 15_000;
-
 async function outcome(cluster: Cluster, node: string, trial: Trial, deadline: Deadline): Promise<SimulationResult> {
   const found = await play(cluster, node, trial, [], deadline);
   if (found.missing.length === 0) return { ...found, causes: [] };
-  const limit = deadline.within(Math.min(searchMs, deadline.remaining() / 2));
+  // The verdict does not depend on the causes, so the search for them gets only half of the time.
+  const limit = deadline.within(deadline.remaining() / 2);
   const helps = async (some: readonly Suspect[]) => {
     const elements = some.flatMap((one) => one.elements);
     return (await play(cluster, node, trial, elements, limit)).missing.length === 0;
