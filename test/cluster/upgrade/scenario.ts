@@ -7,7 +7,7 @@ import { makePackage } from '../../packaging/made';
 import { type Release, releasePackage } from '../../packaging/releases';
 import { getLease, namesOnly } from '../dhcp-client';
 import { problemsOf } from '../findings';
-import { Site, type SiteChoices } from '../site';
+import { members, Site, type SiteChoices } from '../site';
 
 const limitMs = 300_000;
 
@@ -46,10 +46,12 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   });
 
   test('the new set-up registers nothing that the other node cannot run', async (t) => {
-    const before = await resourceIds();
+    const [before, running] = [await resourceIds(), await invocations(mn1)];
     const { code, stdout, stderr } = await mn2.exec(site.setupCommand, { timeoutMs: limitMs });
     t.comment(`exit code ${code}\n${stdout}${stderr}`);
     t.strictSame(await resourceIds(), before);
+    await idle(mn1);
+    t.equal(await invocations(mn1), running, 'and restarts nothing');
     if (release === '3e3a6b7') t.match(stdout + stderr, /mn1.*(older|earlier|upgrade)/i, 'it names the node');
     await moveTo(t, mn2);
     await moveTo(t, mn1);
@@ -58,14 +60,27 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
   test('the management node is upgraded and set up while it serves, and only DHCP restarts', async (t) => {
     const before = await invocations(mn1);
     await install(mn1, 'new');
+    await editStartTimeout('777s');
     for (const node of [mn1, mn2]) await node.run(['xcatha-setup'], { timeoutMs: limitMs });
     await serves(t, mn1);
+    for (const id of members) t.equal(await stallTimeout(id), '120s', `${id} has the default stall_timeout`);
+    t.match(await operationOfData('start'), 'timeout="777s"', "the site's timeout stays");
+    t.match(await operationOfData('stop'), 'timeout="180s"', "the release's timeout is raised");
     t.equal(await site.lab.cluster.activeNode('xcat-network'), 'mn1');
     t.equal(await invocations(mn1), before);
     t.equal((await mn1.run(['pgrep', '--count', '--exact', 'dhcpd'])).trim(), '1', 'the old dhcpd has ended');
     namesOnly(t, await getLease(site, '52:54:00:00:00:11'), site.lab.vip, 'to name the virtual address');
     for (const node of [mn1, mn2]) t.strictSame(await problemsOf(node), [], `check on ${node.name}`);
     t.strictSame(site.lab.fencings(), []);
+  });
+
+  test('a stall_timeout that the site sets restarts nothing, and the set-up keeps it', async (t) => {
+    const before = await invocations(mn1);
+    await mn1.run(['crm_resource', '--resource=xcat-shareddata', '--set-parameter=stall_timeout', '-v', '130s']);
+    await mn1.run(['xcatha-setup'], { timeoutMs: limitMs });
+    await idle(mn1);
+    t.equal(await stallTimeout('xcat-shareddata'), '130s');
+    t.equal(await invocations(mn1), before);
   });
 
   test('after a power cut of the upgraded active node, the other node takes over', async (t) => {
@@ -128,12 +143,26 @@ export function upgradeFrom(release: Release, choices: SiteChoices): void {
     t.strictSame(table.match(/upgrade\d+/g)?.sort() ?? [], written.toSorted(), `${node.name} has all writes`);
   }
 
+  async function stallTimeout(id: string): Promise<string> {
+    return (await mn1.exec(['crm_resource', `--resource=${id}`, '--get-parameter=stall_timeout'])).stdout.trim();
+  }
+
+  function operationOfData(name: string): Promise<string> {
+    return mn1.run(['cibadmin', '--query', '--xpath', `//primitive[@id="xcat-shareddata"]//op[@name="${name}"]`]);
+  }
+
+  async function editStartTimeout(timeout: string): Promise<void> {
+    const input = (await operationOfData('start')).replace(/ timeout="[^"]+"/, ` timeout="${timeout}"`);
+    await mn1.run(['cibadmin', '--modify', '--xml-pipe'], { input });
+  }
+
   async function resourceIds(): Promise<string[]> {
     return (await mn1.run(['crm_resource', '--list-raw'])).trim().split('\n').sort();
   }
 
   function invocations(node: LabNode): Promise<string> {
-    return node.run(['systemctl', 'show', '--property=Id,InvocationID', 'xcatd', site.names.named]);
+    const units = ['xcatd', site.names.named, ...(site.engine.server ? [site.engine.server.unit] : [])];
+    return node.run(['systemctl', 'show', '--property=Id,InvocationID', ...units]);
   }
 }
 

@@ -1,0 +1,3 @@
+import { upgradeFrom } from './scenario';
+
+upgradeFrom('bed2fe81', { engine: 'mariadb' });
