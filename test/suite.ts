@@ -70,6 +70,8 @@ export const extended: readonly string[] = [
   'cluster/address-change',
   'cluster/retire',
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
+  'cluster/busy-day',
+  'cluster/busy-day-sqlite',
   'cluster/network',
   'cluster/outages',
   'cluster/shared-storage',
@@ -82,6 +84,7 @@ export const extended: readonly string[] = [
   'cluster/upgrade/from-4ca9e03',
   'cluster/upgrade/from-e528c78',
   'cluster/upgrade/from-9aee62a7',
+  'cluster/upgrade/from-776a1100',
   'cluster/upgrade/between-hosts',
   'cluster/npm',
   'cluster/ansible',
@@ -89,9 +92,11 @@ export const extended: readonly string[] = [
 
 /** These start first, after the unit tests, so that no long file runs alone at the end. */
 const longestFirst: readonly string[] = [
+  'cluster/busy-day',
   'cluster/failover',
   'conformance/services',
   'conformance/services-data',
+  'cluster/upgrade/from-bed2fe81',
   'cluster/upgrade/from-776a1100',
   'cluster/upgrade/from-9aee62a7',
   'cluster/upgrade/from-3e3a6b7',

@@ -1,3 +1,4 @@
+import { runRow } from './busy-day/rows';
 import { refusesExistingAccount, rollsBackFailedCopy } from './early';
 import { lifecycleTests } from './life';
 
@@ -14,5 +15,9 @@ lifecycleTests({
       await site.moveToServer(site.lab.node('mn1'));
       await rollsBackFailedCopy(t, site);
     },
+  },
+  afterwards: {
+    'a pause of the storage on the active node disturbs nothing': (t, site) => runRow(t, 'blocked-paths', site),
+    'a forgotten lock disturbs nothing, and status says how to end it': (t, site) => runRow(t, 'row-lock', site),
   },
 });

@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { run } from '../lab/host';
@@ -34,6 +36,22 @@ WantedBy=multi-user.target
       await node.run(['systemctl', 'enable', '--now', 'shared-disk']);
     }
     return new LoopDisk(file, device);
+  }
+
+  /** Blocks all writes, on both nodes, until the returned function is called or this process exits. */
+  async freeze(): Promise<() => Promise<void>> {
+    // A frozen disk would keep the lab from being taken down, so a process of its own thaws it when its input ends.
+    const script = `trap '' INT TERM PIPE; mount --mkdir "$1" "$2"; cd "$2"; umount --lazy "$2"
+      fsfreeze --freeze .; trap 'fsfreeze --unfreeze .' EXIT; echo frozen; cat`;
+    const words = ['-ec', script, 'sh', this.device, `${this.file}.frozen`];
+    const keeper = spawn('sh', words, { detached: true, stdio: ['pipe', 'pipe', 'inherit'] });
+    const ended = once(keeper, 'exit');
+    await Promise.race([once(keeper.stdout, 'data'), ended]);
+    if (keeper.exitCode !== null) throw new Error(`${this.device} could not be frozen`);
+    return async () => {
+      keeper.stdin.destroy();
+      await ended;
+    };
   }
 
   /** Calls `look` with a copy of the disk as a power cut would leave it: without the data that is only in the page cache. */
