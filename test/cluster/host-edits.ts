@@ -26,10 +26,11 @@ const timer = (condition: string) =>
 
 /** The tables that name some of the edits. */
 export const tableEdits = `chtab net=10.99.0.0 networks.netname=annex networks.mask=255.255.0.0
+  chtab node=cn1 ipmi.bmc=10.148.0.11
   ${write('/install/custom/compute.synclist', '/etc/munge/munge.key -> /etc/munge/munge.key')}
   chtab imagename=diskless osimage.synclists=/install/custom/compute.synclist linuximage.postinstall=/opt/site/compute.postinstall`;
 
-/** After the first six, each is a step of xCAT's manual or of OpenHPC's recipe for xCAT with Slurm. */
+/** After the first seven, each is a step of xCAT's manual or of OpenHPC's recipe for xCAT with Slurm. */
 export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
   {
     what: 'a stock template clears only one disk',
@@ -54,6 +55,12 @@ export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
     make: 'ip route replace 10.99.0.0/16 via 10.88.0.250',
     id: 'nodes-routes',
     named: /10\.99\.0\.0\/16 .*is routed via 10\.88\.0\.250 on mn1/,
+  },
+  {
+    what: 'the BMCs are in a network that the networks table lacks',
+    make: 'ip route replace 10.148.0.0/16 dev eth0',
+    id: 'nodes-routes',
+    named: /10\.148\.0\.0\/16 \(10\.148\.0\.11 in ipmi\.bmc\) .*is connected on mn1/,
   },
   {
     what: 'cron prunes a table',

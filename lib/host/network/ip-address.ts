@@ -106,7 +106,8 @@ export function hexDigits(ip: string): string {
   return (bytesOf(ip) ?? []).map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-function bitsOf(ip: string): string {
+/** The address as binary digits; empty for a text that is none. */
+export function bitsOf(ip: string): string {
   return (bytesOf(ip) ?? []).map((byte) => byte.toString(2).padStart(8, '0')).join('');
 }
 

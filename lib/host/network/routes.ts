@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { runOk } from '../programs/run';
-import { sameNetwork } from './ip-address';
+import { bitsOf, sameNetwork } from './ip-address';
 
 /** A route of the main table. It leaves out the interface, whose name may differ between hosts. */
 export interface Route {
@@ -35,11 +35,21 @@ export async function readRoutes(deadline: Deadline): Promise<Route[]> {
   return routes;
 }
 
-/** The most specific route that covers a whole network, given as ADDRESS/PREFIX. */
-export function routeTo(network: string, routes: readonly Route[]): Route | undefined {
-  return routes
-    .filter(({ to }) => contains(to, network))
-    .sort((one, other) => prefixOf(other.to) - prefixOf(one.to))[0];
+/** Returns a function that finds the most specific route to an address, or to the whole of a network given as ADDRESS/PREFIX. */
+export function routeFinder<T extends Pick<Route, 'to'>>(routes: readonly T[]): (network: string) => T | undefined {
+  // Reversed, so that the first route to a destination stays.
+  const byKey = new Map(routes.toReversed().map((route) => [keyOf(route.to), route]));
+  return (network) => {
+    let key = keyOf(network);
+    while (key !== '' && !byKey.has(key)) key = key.slice(0, -1);
+    return byKey.get(key);
+  };
+}
+
+/** The key of a network begins with the keys of all networks that contain it. */
+function keyOf(network: string): string {
+  const bits = bitsOf(addressOf(network));
+  return `${bits.length}:${bits.slice(0, prefixOf(network))}`;
 }
 
 /** Whether a network contains another one, or an address. */

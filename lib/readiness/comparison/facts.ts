@@ -46,7 +46,7 @@ export function comparisonQuestions(site: SiteQuestions, deadline: Deadline) {
     const rows: Record<string, readonly Row[]> = { ...valueOrSkip(await site.tables()) };
     for (const table of scopeTables) rows[table] ??= await readTable(table, deadline);
     const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
-    return readScope(rows, { directory, virtual }, deadline);
+    return readScope(rows, { directory, virtual, isFromCheck: true }, deadline);
   });
   return {
     /** What the nodes report of the files and settings that stay on each. */

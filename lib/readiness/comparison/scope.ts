@@ -12,6 +12,7 @@ import { synclistSources } from '../../xcat/files/synclist';
 import { siteValues } from '../../xcat/files/table-files';
 import { policyUsers } from '../../xcat/files/users';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
+import { type ManagedAddresses, managedAddresses } from '../managed-addresses';
 
 /** What only the active node can find out. The others take it from its listing, and keep it while no node is active. */
 export interface Scope {
@@ -43,6 +44,8 @@ export interface TableScope {
   readonly networks: readonly string[];
   /** Those that a virtual address is in, and which a takeover therefore connects. */
   readonly connected: readonly string[];
+  /** From the other tables. Undefined until they have been read, and with an earlier release. */
+  readonly managed?: ManagedAddresses | undefined;
 }
 
 /** The tables that are read often. The others that name files have a row for each node, or are seldom used. */
@@ -51,7 +54,11 @@ export const scopeTables = ['site', 'osimage', 'linuximage', 'policy', 'networks
 /** Finds the scope on the active node, from `scopeTables`. @throws Failure `storage-*`; system errors. */
 export async function readScope(
   tables: TableRows,
-  { directory, virtual }: { readonly directory: string; readonly virtual: readonly string[] },
+  {
+    directory,
+    virtual,
+    isFromCheck = false,
+  }: Readonly<{ directory: string; virtual: readonly string[]; isFromCheck?: boolean }>,
   deadline: Deadline,
 ): Promise<TableScope> {
   const installdir = siteValues(tables).installdir || '/install';
@@ -71,6 +78,7 @@ export async function readScope(
     users: sortedUnique(policyUsers(tables)),
     networks,
     connected: networks.filter((network) => virtual.some((ip) => contains(network, ip))),
+    managed: await managedAddresses(tables, isFromCheck, deadline),
   };
 }
 

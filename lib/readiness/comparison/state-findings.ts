@@ -1,8 +1,9 @@
 import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
-import { type Route, routeTo } from '../../host/network/routes';
+import { type Route, routeFinder } from '../../host/network/routes';
 import { timeConfigFiles } from '../../services/ntp/time-config';
 import { NotApplicable } from '../../site/fact';
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../../site/finding';
+import { groupedBy } from '../../xcat/references/change';
 import type { Job } from './jobs';
 import type { Host } from './listing';
 import { routeLimit } from './measure';
@@ -43,27 +44,42 @@ function rankOf(route: Route | undefined): number {
 }
 
 export function routeFinding(pair: Pair): Finding {
-  const { own, other, scope, activeNode, isForTakeover } = pair;
+  const { own, other, scope, activeNode, isForTakeover, isExempt } = pair;
   const networks = networksOf(pair).filter((network) => !scope.tables?.connected.includes(network));
-  const [mine, theirs] = [own.routes, other.routes];
-  if (networks.length > 0 && (!mine || !theirs)) {
-    const evidence = `${mine ? other.node : own.node} has more than the limit of ${routeLimit} routes`;
+  const areListed = own.routes && other.routes;
+  if (networks.length > 0 && !areListed) {
+    const evidence = `${own.routes ? other.node : own.node} has more than the limit of ${routeLimit} routes`;
     return { severity: 'unknown', evidence, remedy: `compare them yourself, and list the networks in ${ignoreFile}` };
   }
-  const found = networks.flatMap((network) => {
-    const [here, there] = [routeTo(network, mine ?? []), routeTo(network, theirs ?? [])];
-    const isOwnBetter = rankOf(here) === rankOf(there) ? activeNode !== other.node : rankOf(here) > rankOf(there);
-    if (wayText(here) === wayText(there) || (isForTakeover && isOwnBetter)) return [];
+  const [mine, theirs] = [routeFinder(own.routes ?? []), routeFinder(other.routes ?? [])];
+  /** `to` is a network of the tables, or an address in `column`. Of an address it only matters whether both hosts have a route to it. */
+  const difference = (to: string, column?: string) => {
+    const [here, there] = [mine(to), theirs(to)];
+    const isEqual = rankOf(here) === rankOf(there);
+    const isOwnBetter = isEqual ? activeNode !== other.node : rankOf(here) > rankOf(there);
+    if ((column ? isEqual : wayText(here) === wayText(there)) || (isForTakeover && isOwnBetter)) return [];
     const [better, worse] = isOwnBetter ? [here, other.node] : [there, own.node];
-    const hasGateway = rankOf(better) === 2 && /^\S+$/.test(better?.via ?? '');
+    const specific = rankOf(better) === 2 ? better : undefined;
+    const network = column && specific ? specific.to : to;
     return {
-      text: `${network} ${wayText(here)} on ${own.node} and ${wayText(there)} on ${other.node}`,
-      step: hasGateway
-        ? `on ${worse}: ip route replace ${better?.to} via ${better?.via}`
+      to: network,
+      text: `${network}${column ? ` (${to} in ${column})` : ''} ${wayText(here)} on ${own.node} and ${wayText(there)} on ${other.node}`,
+      step: /^\S+$/.test(specific?.via ?? '')
+        ? `on ${worse}: ip route replace ${specific?.to} via ${specific?.via}`
         : `connect ${worse} to ${network}`,
     };
-  });
-  if (found.length === 0) return ok(`${networks.length} networks beside those of the virtual addresses`);
+  };
+  const ofNetworks = networks.flatMap((network) => difference(network));
+  const settled = routeFinder([
+    ...ofNetworks,
+    ...(scope.tables?.networks ?? []).filter(isExempt).map((to) => ({ to })),
+  ]);
+  const ofAddresses = Object.entries((areListed && scope.tables?.managed) ?? {})
+    .flatMap(([column, addresses]) => addresses.flatMap((ip) => (settled(ip) ? [] : difference(ip, column))))
+    .filter(({ to }) => !isExempt(to));
+  const found = [...groupedBy([...ofNetworks, ...ofAddresses], ({ to }) => to).values()].flatMap((all) => all[0] ?? []);
+  const gap = areListed && scope.tables?.managed ? '' : "; the addresses in xCAT's other tables were not compared";
+  if (found.length === 0) return ok(`${networks.length} networks beside those of the virtual addresses${gap}`);
   const steps = [...new Set(found.map(({ step }) => step))].slice(0, 10).join('; ');
   return warning(
     sampleText(found.map(({ text }) => text)),

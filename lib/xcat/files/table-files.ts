@@ -87,10 +87,13 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
 /** The maximum number of parallel requests to xcatd. */
 const requestsAtOnce = 4;
 
-/** Reads all tables that this directory's functions need. @throws what `read` throws. */
-export async function readFileTables(read: (table: string) => Promise<readonly Row[]>): Promise<TableRows> {
+/** Reads tables, by default all that this directory's functions need. @throws what `read` throws. */
+export async function readFileTables(
+  read: (table: string) => Promise<readonly Row[]>,
+  names: readonly string[] = [...Object.keys(columns), 'nodetype', 'policy'],
+): Promise<TableRows> {
   const tables: Record<string, readonly Row[]> = {};
-  const queue = [...Object.keys(columns), 'nodetype', 'policy'].values();
+  const queue = names.values();
   const worker = async () => {
     for (const table of queue) tables[table] = await read(table);
   };

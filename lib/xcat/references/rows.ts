@@ -41,7 +41,7 @@ function exchangedInRow(
 }
 
 /** xCAT computes such a value from the name of the node: |PATTERN|RESULT|, |RESULT| or /PATTERN/RESULT/. */
-function isExpression(value: string): boolean {
+export function isExpression(value: string): boolean {
   return /^\|.*\|$|^\/[^/]*\/[^/]*\/$/s.test(value);
 }
 
