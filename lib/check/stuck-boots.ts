@@ -1,9 +1,11 @@
 import { joinRemedies, type Remedy, remedy } from '../cluster/remedy';
 import { operations } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
+import { shortName } from '../host/names/hosts-file';
 import { shellWord } from '../host/programs/shell-word';
 import { daemonTimeZone } from '../host/time-zone';
 import { localTime } from '../pacemaker/time';
+import { lastUtcOffset } from '../readiness/needs';
 import { type Fact, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
 import { type Finding, mergeFindings, ok, warning } from '../site/finding';
@@ -63,16 +65,13 @@ export async function findStuckBoots(cluster: Cluster | undefined, sources: Boot
   // A site may define the pair's hosts as nodes, and must not be told to reset them.
   const hosts = cluster.clusterNodes.map(shortName);
   const rows = (await sources.nodelist()).filter(({ node = '' }) => !hosts.includes(shortName(node)));
+  const offsets = cluster.clusterNodes.flatMap((node) => (node === cluster.node ? [] : (lastUtcOffset(node) ?? [])));
   return {
-    nodes: stuckNodes(rows, outages, sources.now(), sources.timeZone),
+    nodes: stuckNodes(rows, outages, sources.now(), sources.timeZone, offsets),
     backAt,
     isRecent: age < bootSeconds,
     isOld: age > warningSeconds,
   };
-}
-
-function shortName(host: string): string {
-  return host.replace(/\..*/, '').toLowerCase();
 }
 
 /** `check` has read the tables anyway. */

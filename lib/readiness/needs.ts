@@ -3,10 +3,11 @@ import { databaseFor, serverKinds } from '../database/engines';
 import { hasClusters } from '../database/postgresql/server';
 import { type Accounts, localAccounts } from '../host/accounts';
 import { readLocalFile } from '../host/files/local-file';
-import { fields, line, listOf, matching, optional, word } from '../host/files/shape';
+import { fields, line, listOf, matching, number, optional, word } from '../host/files/shape';
 import { heldAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
 import { unitProcesses } from '../host/programs/unit-processes';
+import { daemonTimeZone, offsetReader } from '../host/time-zone';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
@@ -30,7 +31,7 @@ import { modulesInUse } from '../xcat/perl-modules';
 import type { OwnAddress } from '../xcat/records/node-record';
 import type { FileOwners, NamedInterfaces } from '../xcat/records/origin';
 import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/shapes';
-import { cached } from './cache';
+import { cached, recallState, saveState } from './cache';
 import { activeGateways, type Gateway, gatewayAddresses, gatewaysShape } from './gateway';
 import { portFields, readDemands, type ServicePort } from './messages';
 import { type WebNeeds, webNeeds, webShape } from './web-server';
@@ -69,6 +70,8 @@ export interface Needs {
   readonly paths?: readonly { readonly unit: string; readonly path: string }[] | undefined;
   /** For a drill, which may run on a passive node. */
   readonly serviceNodes?: readonly ServiceNode[] | undefined;
+  /** The seconds by which the times that xCAT records are ahead of UTC. */
+  readonly utcOffset?: number | undefined;
 }
 
 /** Validated strictly, because the passive node passes these names to perl, ldd, systemctl and the C library as root. */
@@ -94,10 +97,18 @@ const needsShape = fields<Needs>({
   gateways: optional(gatewaysShape),
   paths: optional(listOf(fields({ unit: word, path: line }))),
   serviceNodes: optional(listOf(fields({ name: line, ip: optional(matching(/^[\d.]+$/)) }))),
+  utcOffset: optional(number),
 });
 
 export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
-  return (await readRecords(nodeAttributes.testNeeds, needsShape, deadline)).get(node);
+  const needs = (await readRecords(nodeAttributes.testNeeds, needsShape, deadline)).get(node);
+  if (needs?.utcOffset !== undefined) await saveState(`utc-offset-${node}`, needs.utcOffset);
+  return needs;
+}
+
+/** What a node published when it was last active. Its attributes are gone once it has been fenced. */
+export function lastUtcOffset(node: string): number | undefined {
+  return recallState(`utc-offset-${node}`);
 }
 
 /**
@@ -126,6 +137,7 @@ export async function publishNeeds(settings: Settings, cib: Cib, deadline: Deadl
     services,
     localService: serviceNodes?.length === 0 ? database : undefined,
     serviceNodes,
+    utcOffset: offsetReader(daemonTimeZone())(Date.now() / 1000),
     versions: await comparedVersions(database, undefined, deadline),
     addresses: held.flatMap(({ nic, ip, prefix }) => (virtual.includes(ip) ? [] : [{ nic, ip, prefix }])),
     modules: await ifKnown(cached('modules-in-use', () => modulesInUse(database, deadline), { key })),

@@ -1,4 +1,4 @@
-import { localTimeReader } from '../host/time-zone';
+import { offsetReader } from '../host/time-zone';
 import { isEnabled, type Row } from './client';
 
 // What nodelist.status and nodelist.statustime say of a boot (docs/xcat.md, section 12).
@@ -25,25 +25,40 @@ const longStatuses = ['installing', 'installed', 'booting', 'postbooting', 'disc
 const longestSeconds = { short: 30 * 60, long: 2 * 3600 };
 /** How far another host's clock may be ahead. */
 const skewSeconds = 60;
+const daySeconds = 86_400;
 
-/** Returns the nodes in `nodelist` that one of the outages may have left stuck. `timeZone` is that of xcatd. */
+/**
+ * Returns the nodes in `nodelist` that one of the outages may have left stuck. `timeZone` is that of xcatd. `otherOffsets` are the seconds
+ * by which the other hosts' zones are ahead of UTC: a time does not say which host wrote it.
+ */
 export function stuckNodes(
   nodelist: readonly Row[],
   outages: readonly Outage[],
   now: number,
   timeZone: string | undefined,
+  otherOffsets: readonly number[] = [],
 ): StuckNode[] {
-  const timesOf = localTimeReader(timeZone);
+  const offsetAt = offsetReader(timeZone);
   return nodelist.filter(isEnabled).flatMap(({ node: name = '', status = '', statustime = '' }) => {
     const isLong = longStatuses.includes(status);
     // A status without a time was set by hand, and says nothing of a boot.
     if (statustime === '' || !(isLong || shortStatuses.includes(status))) return [];
     const reading = clockReading(statustime);
-    const times = Number.isNaN(reading) ? [] : timesOf(reading).filter((time) => time <= now + skewSeconds);
-    if (times.length === 0) return [{ name, status, mayBeWorking: true }];
+    const unclear = [{ name, status, mayBeWorking: true }];
+    if (Number.isNaN(reading)) return unclear;
+    // There are two times in the hour that is repeated when daylight saving ends, and none in the hour that is skipped.
+    const own = [reading - daySeconds, reading + daySeconds]
+      .map((time) => reading - offsetAt(time))
+      .filter((time) => time + offsetAt(time) === reading && time <= now + skewSeconds);
+    const others = otherOffsets.map((offset) => reading - offset).filter((time) => time <= now + skewSeconds);
+    if (own.length + others.length === 0) return unclear;
     const longest = longestSeconds[isLong ? 'long' : 'short'];
-    const isHit = outages.some(({ began, ended }) => times.some((time) => time >= began - longest && time <= ended));
-    return isHit ? [{ name, status, mayBeWorking: isLong }] : [];
+    const isHit = (time: number) => outages.some(({ began, ended }) => time >= began - longest && time <= ended);
+    if (own.some(isHit)) return [{ name, status, mayBeWorking: isLong }];
+    // Read in this host's zone, it may be a boot that has just begun.
+    return others.some(isHit)
+      ? [{ name, status, mayBeWorking: isLong || own.some((time) => time > now - longest) }]
+      : [];
   });
 }
 

@@ -1,8 +1,11 @@
+import { mkdirSync } from 'node:fs';
 import { test } from 'tap';
 import { buildStatusReport, statusCode } from '../../../lib/check/status/report';
 import { findStuckBoots } from '../../../lib/check/stuck-boots';
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import { emptyLog } from '../../../lib/cluster/state/log';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { stateDirectory } from '../../../lib/readiness/cache';
 import { fact } from '../../../lib/site/fact';
 import { siteOf } from '../../../lib/xcat/client';
 import { parseSituation } from '../crm-mon';
@@ -121,4 +124,20 @@ test('10,000 scattered nodes take one query, and each command fits on a line of 
     commands.flatMap((line) => line.trim().split(' ')[1].split(',')),
     json.toReset,
   );
+});
+
+test('the time zone that the former active node has published is still known when that node is off', async (t) => {
+  const rows = [{ ...booting('cn1'), statustime: '11-24-2026 23:05:00' }];
+  const published = async (needs) => {
+    const { readNeeds } = t.mockRequire('../../../lib/readiness/needs', {
+      '../../../lib/pacemaker/attribute-records': { readRecords: async () => new Map(Object.entries(needs)) },
+    });
+    await readNeeds('mn2', Deadline.in(60_000));
+    return (await shown(rows)).json.toReset;
+  };
+  mkdirSync(stateDirectory, { recursive: true });
+  t.strictSame(await published({ mn2: {} }), [], 'an earlier release publishes none');
+  t.strictSame(await published({ mn2: { utcOffset: -5 * 3600 } }), ['cn1']);
+  t.strictSame(await published({}), ['cn1']);
+  t.strictSame(await published({ mn2: { utcOffset: 0 } }), []);
 });

@@ -6,9 +6,9 @@ const outage = (began, ended) => ({ began: unix(began), ended: unix(ended) });
 const night = outage('2026-03-04T03:00:00Z', '2026-03-04T03:00:20Z');
 
 /** What is advised for one node: `reset`, `look` or `nothing`. */
-function advice(status, statustime, { outages = [night], zone = 'UTC', disable = '' } = {}) {
+function advice(status, statustime, { outages = [night], zone = 'UTC', disable = '', offsets = [] } = {}) {
   const now = Math.max(...outages.map(({ ended }) => ended)) + 3 * 3600;
-  const [node] = stuckNodes([{ node: 'cn1', status, statustime, disable }], outages, now, zone);
+  const [node] = stuckNodes([{ node: 'cn1', status, statustime, disable }], outages, now, zone, offsets);
   return node ? (node.mayBeWorking ? 'look' : 'reset') : 'nothing';
 }
 
@@ -58,4 +58,16 @@ test('times are local, also when daylight saving begins or ends', async (t) => {
   t.equal(inBerlin('10-25-2026 02:28:00', '2026-10-25T01:30:00Z'), 'reset', 'the second 02:30');
   t.equal(inBerlin('10-25-2026 03:01:00', '2026-10-25T01:30:00Z'), 'nothing');
   t.equal(inBerlin('01-01-2027 00:00:00', '2026-12-31T23:01:00Z'), 'reset', 'midnight');
+});
+
+test("a status that the former active node wrote is read in that node's time zone", async (t) => {
+  const from = (hours, time, status = 'powering-on') => advice(status, time, { offsets: [hours * 3600] });
+  t.equal(from(-5, '03-03-2026 21:59:00'), 'reset', 'west');
+  t.equal(from(1, '03-04-2026 03:59:00'), 'reset', 'east');
+  t.equal(from(5.5, '03-04-2026 08:29:00'), 'reset', 'in the future here');
+  t.equal(from(-5, '03-03-2026 21:59:00', 'installing'), 'look');
+  t.equal(from(-5, '03-03-2026 20:59:00'), 'nothing', 'long before the outage');
+  t.equal(from(1, '03-04-2026 05:00:00'), 'nothing', 'after the outage in both zones');
+  t.equal(from(3, '03-04-2026 05:59:00'), 'look', 'this node may have written it a minute ago');
+  t.equal(from(0, '03-04-2026 02:59:00'), 'reset', 'the same zone');
 });
