@@ -111,7 +111,7 @@ export interface ConfigGenerator {
   readonly mainFiles?: (units: readonly string[], site: SiteTable) => ServerFile[];
   /** Returns the other files that configure these units. */
   readonly otherFiles?: (units: readonly string[]) => readonly string[];
-  /** A file on the shared directory that exists from the start of the commands until they have finished. */
+  /** A file on the shared directory that exists from the start of the commands until they have finished. Empty until a start has repeated them. */
   readonly unfinishedMark?: string;
   /** The commands that write the configuration before the unit runs. They start or restart the unit themselves. */
   readonly before: readonly (readonly string[])[];

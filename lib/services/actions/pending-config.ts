@@ -1,5 +1,6 @@
 import { withLockOrTimeout } from '../../host/lock';
 import type { Attachment } from '../../host/storage/attachment';
+import { sharedStorage } from '../../host/storage/storage';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
@@ -63,8 +64,20 @@ async function generate(
   const made = started && outdated ? { ...started, outdated } : started;
   // A configuration that leaves the service idle also counts as generated, so the next start does not ask xCAT again.
   const isMade = made ? made.outdated === undefined : catalogue[service.name].idleReason?.() !== undefined;
-  if (isMade) await recordGenerated(made ?? service, roleState);
+  const isPartial = made?.outdated && !outdated && (await acceptUnfinished(service, roleState));
+  if (isMade || isPartial) await recordGenerated(made ?? service, roleState);
   return made;
+}
+
+/**
+ * If xCAT has rewritten a configuration only in part, and the service runs on it, the next start would delete it and get no further. So
+ * this notes the attempt in the mark, which stays for the monitor to report. Returns whether there is a mark. @throws Failure `storage-*`.
+ */
+async function acceptUnfinished({ name }: NonXcatdService, { directory, deadline }: RoleState): Promise<boolean> {
+  const mark = catalogue[name].generator?.unfinishedMark;
+  return (
+    mark !== undefined && sharedStorage(directory, deadline).overwrite(mark, 'no start repeats this\n', { sync: true })
+  );
 }
 
 /** Keeps a copy of the configuration that xCAT is about to replace. Returns why that has failed, if so. */

@@ -124,7 +124,7 @@ async function restoreOne(
   const note = fitting ?? saved;
   await writeDataRecord(roleState, service.name, note, { ...note, ...single, accounts, ownerChange: undefined });
   const mark = generator?.unfinishedMark;
-  return fits && !(mark && (await sharedStorage(directory, deadline).read(mark)) !== null);
+  return fits && !(mark && (await sharedStorage(directory, deadline).read(mark)) === '');
 }
 
 /**

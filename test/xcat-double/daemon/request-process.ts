@@ -28,7 +28,10 @@ export async function answer(
   await pause(HANDLING);
   const output = new Output((piece) => write(encodeAnswer(piece)), shortHostname());
   const modules = daemon === process.pid ? [] : JSON.parse(process.env.XCATD_MODULES ?? '[]');
-  const work = () => execute(request, output, () => new DaemonDatabase(daemon), caller);
+  const work = (tell: (message: string) => void) => {
+    if (request.command === 'makedns') output.onData = tell;
+    return execute(request, output, () => new DaemonDatabase(daemon), caller);
+  };
   const { error } = await withModules(modules, 'xcatd', [request.command, ...request.args], work);
   if (error !== undefined) output.error(error);
   const line = `${caller.name}@${caller.host} ${[request.command, ...request.args].join(' ')}`;

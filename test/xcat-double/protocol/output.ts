@@ -3,6 +3,8 @@ import type { Answer } from './message';
 /** A command's output: sent to the client by xcatd, or straight to the terminal under XCATBYPASS. */
 export class Output {
   #code = 0;
+  /** Also gets the ordinary output. */
+  onData?: (text: string) => void;
 
   /** `send` takes each piece at once; `source` is the host name that errors carry, absent under XCATBYPASS. */
   constructor(
@@ -17,6 +19,7 @@ export class Output {
 
   /** Ordinary output, one or more lines. */
   data(text: string): void {
+    this.onData?.(text);
     this.send({ kind: 'data', text });
   }
 

@@ -8,7 +8,7 @@ export function schemaModules(): string[] {
   return names.filter((name) => name.endsWith('.pm')).map((name) => `${directory}/${name}`);
 }
 
-/** What a module sees of xCAT's programs. The command itself runs in the double, which writes a line when it is done. */
+/** What a module sees of xCAT's programs. The command itself runs in the double, which closes the input when it is done. */
 const loading = 'BEGIN { $0 = shift; require for @ARGV } sub work { <STDIN> }';
 const programs = {
   client: `${loading} work()`,
@@ -17,30 +17,36 @@ const programs = {
     sub xCAT::Utils::stopservice {}
     sub xCAT::SvrUtils::sendmsg {}
     sub plugin_command {
-      xCAT::Utils->stopservice('named') if $0 eq 'makedns';
-      xCAT::SvrUtils::sendmsg('DNS setup is completed') if work() && $0 eq 'makedns';
+      while (defined(my $line = work())) {
+        xCAT::SvrUtils::sendmsg($line);
+        xCAT::Utils->stopservice('named') if $line =~ /^Completed getting reverse zones/;
+      }
       send_response({ serverdone => [undef] });
     }
     plugin_command({ command => [$0], arg => [split ' ', $ENV{ARGUMENTS}] }); exit $code`,
 };
 
-/** Runs a command while Perl runs the modules' code around it. Returns the command's result, and the modules' error if any. */
+/**
+ * Runs a command while Perl runs the modules' code around it. `work` passes the messages of makedns to `tell`. Returns the command's
+ * result, and the modules' error if any.
+ */
 export async function withModules<T>(
   modules: readonly string[],
   program: keyof typeof programs,
   [command, ...args]: readonly string[],
-  work: () => Promise<T>,
+  work: (tell: (message: string) => void) => Promise<T>,
 ): Promise<{ result: T; error?: string }> {
-  if (modules.length === 0) return { result: await work() };
+  if (modules.length === 0) return { result: await work(() => {}) };
   const perl = Bun.spawn(['perl', '-e', programs[program], command, ...modules], {
     stdin: 'pipe',
     stderr: 'pipe',
     env: { ...process.env, ARGUMENTS: args.join(' ') },
   });
-  const result = await work().finally(() => {
-    perl.stdin.write('done\n');
-    return perl.stdin.end();
-  });
+  const tell = (message: string) => {
+    perl.stdin.write(`${message}\n`);
+    void perl.stdin.flush();
+  };
+  const result = await work(tell).finally(() => perl.stdin.end());
   const error = (await perl.stderr.text()).replace(/^Error: /, '').trim();
   return (await perl.exited) === 0 ? { result } : { result, error };
 }
