@@ -28,6 +28,9 @@ export const nodeAttributes = {
   /** Set while the storage hangs after a stop. Earlier releases read only this one. */
   pendingWrites: publicOne('xcatha-pending-writes'),
 
+  /** When and why this node could not power a fenced node on again. */
+  leftOff: (target: string) => publicOne(`xcatha-left-off-${target}`),
+
   installedServices: privateOne('xcatha-installed-services'),
   runningServices: (resource: string) => privateOne(`xcatha-running-${resource}`),
   /** The requests that xcatd is processing, which a move would cut off. */

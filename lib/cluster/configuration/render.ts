@@ -4,6 +4,7 @@ import { decodeText, readSmallFile, textLines } from '../../host/files/text-file
 import { programFile } from '../../host/programs/self';
 import { Failure, messageOf } from '../../ocf/failure';
 import { xmlAttribute } from '../../ocf/xml';
+import { powerOnAttribute } from '../../pacemaker/fencing/devices';
 import { upgradeTemplate } from './compat';
 import {
   buildModel,
@@ -47,13 +48,30 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   const unneeded: string[] = furtherLists.filter((name) => !model.further.some(({ list }) => list === name));
   if (databaseOrders(model).length === 0) unneeded.push('databaseOrders');
   const filled = fill(upgradeTemplate(template, current, format, file, unneeded));
+  const lacks = (meta: string) => !filled.includes(meta) && model.fences.some((fence) => hasMeta(fence, meta));
+  if (lacks(powerOnAttribute)) return render({ ...model, fences: model.fences.map(withOwnPowerOn) }, format, templates);
   // pcs adds provides=unfencing itself.
-  const unfences = model.fences.some(({ meta }) => meta.settings.some(({ name }) => name === 'provides'));
-  if (format !== 'pcs' && unfences && !filled.includes('provides')) {
+  if (format !== 'pcs' && lacks('provides')) {
     const advice = 'copy the fences block from the template shipped with xcatha';
     throw new Failure('bad-template', `${file} does not write meta provides=unfencing: ${advice}`);
   }
   return format === 'crm' ? endContinuations(filled) : filled;
+}
+
+type Fence = ClusterModel['fences'][number];
+
+function hasMeta({ meta }: Fence, name: string): boolean {
+  return meta.settings.some((one) => one.name === name);
+}
+
+/** Leaves the "on" to Pacemaker, for a template with its own meta attributes. The parameter alone would leave a fenced node off. */
+function withOwnPowerOn(fence: Fence): Fence {
+  const without = (set: Fence['meta'], name: string) => ({
+    ...set,
+    settings: set.settings.filter((one) => one.name !== name),
+  });
+  const device = { ...fence.device, params: without(fence.device.params, 'pcmk_on_action') };
+  return hasMeta(fence, powerOnAttribute) ? { ...fence, device, meta: without(fence.meta, powerOnAttribute) } : fence;
 }
 
 /** The first parameter that would not arrive in the CIB unchanged by way of a format, and why. */

@@ -5,7 +5,10 @@ import { failureCause, run } from '../../host/programs/run';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
+import { redact } from '../../ocf/secrets';
 import { queryCib } from '../access';
+import { nodeAttributes, setAttribute } from '../node-attributes';
+import { localTime } from '../time';
 import type { Device } from './devices';
 import { deviceOf, type Fencing, levelsFor, readFencing } from './topology';
 
@@ -18,18 +21,26 @@ const timeoutMs = 120_000;
 /** Where cibsecret keeps the parameters whose value in the CIB is `lrm://`. */
 const secretsDirectory = '/var/lib/pacemaker/lrm/secrets';
 
-/** Powers a node on with each device that leaves this to the arbiter. Failures are logged, as Pacemaker only logs those of its "on". */
+/** With this, the stock agents drop their own timeouts, which are too short for a slow BMC, as they do for Pacemaker. */
+const env = { PCMK_service: 'pacemaker-fenced' };
+
+/** Powers a node on with each device that leaves this to the arbiter. A failure is logged, and published for `status` and `check`. */
 export async function powerOn(target: string, log: Log): Promise<void> {
+  const report = (text: string) => {
+    log.error(text);
+    const note = `${localTime(Date.now() / 1000)}: ${redact(text)}`;
+    return setAttribute(nodeAttributes.leftOff(target), note).catch((error: unknown) => log.warning(messageOf(error)));
+  };
   try {
     for (const device of deferredDevices(readFencing(await queryCib()), target)) {
-      const attempt = () => run(device.agent, [], { input: requestText(device), timeoutMs });
+      const attempt = () => run(device.agent, [], { input: requestText(device), env, timeoutMs });
       // Twice, like Pacemaker.
       const result = await attempt().then((first) => (first.code === 0 ? first : attempt()));
       if (result.code === 0) log.info(`${device.id} has powered ${target} on`);
-      else log.error(`${device.id} could not power ${target} on: ${failureCause(result)}`);
+      else await report(`${device.id} could not power ${target} on: ${failureCause(result)}`);
     }
   } catch (error) {
-    log.error(`${target} was not powered on: ${messageOf(error)}`);
+    await report(`${target} was not powered on: ${messageOf(error)}`);
   }
 }
 

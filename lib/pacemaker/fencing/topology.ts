@@ -1,4 +1,5 @@
 import { durationMs } from '../../ocf/duration';
+import { attempt } from '../../ocf/failure';
 import {
   allNodes,
   type Cib,
@@ -130,11 +131,7 @@ function posixPattern(pattern: string): RegExp | undefined {
     .replace(/\[:(\w+):\]/g, (_class, name: string) => posixClasses[name] ?? '\\s')
     .replace(/\\[<>]/g, '\\b')
     .replace(/\\([^\WwWsSbB])/g, '$1');
-  try {
-    return new RegExp(translated);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => new RegExp(translated));
 }
 
 /** Whether a level includes an arbiter. */

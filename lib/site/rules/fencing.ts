@@ -1,4 +1,4 @@
-import { arbiterTimingCorrections, canHarm, withNewArbiter } from '../../cluster/configuration/arbiter';
+import { arbiterTimingCorrections, canHarm, skippedPowerOn, withNewArbiter } from '../../cluster/configuration/arbiter';
 import { pingId } from '../../cluster/configuration/model';
 import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
@@ -14,6 +14,7 @@ import {
   isBmc,
   isSbd,
   mayFence,
+  powerOnAttribute,
   watchdogId,
 } from '../../pacemaker/fencing/devices';
 import { eventTimeText } from '../../pacemaker/fencing/history';
@@ -22,7 +23,7 @@ import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../.
 import { NotApplicable, valueIfKnown } from '../fact';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, clusterOrSkip, type Facts, obstaclesFor } from '../site';
-import { failedDeviceFinding } from './failed-devices';
+import { failedDeviceFinding, leftOffFindings } from './failed-devices';
 import { startupFinding } from './takeover-obstacles';
 
 const risk = 'a node that is cut off may still write to the shared data';
@@ -75,22 +76,11 @@ export const fencingChecks: readonly Check[] = [
         ),
       ),
     );
-    const unadapted = arbitratedDevices(fencing).flatMap((device) => {
-      const missing = pairsText(missingParameters(fencing, device));
-      return missing
-        ? [
-            warning(
-              `${device.id} lacks ${missing}`,
-              'it is asked for "off" instead of "reboot": run xcatha-setup again',
-            ),
-          ]
-        : [];
-    });
     return mergeFindings(
       ok(listText(nodes.map((node) => orderText(fencing, node)))),
       ...skipped,
       ...unused,
-      ...unadapted,
+      ...arbitratedDevices(fencing).map((device) => parameterFinding(fencing, device)),
     );
   }),
   check('fencing-placement', 'no fencing device runs on the only node that it fences', (facts) => {
@@ -153,6 +143,7 @@ export const fencingChecks: readonly Check[] = [
     return mergeFindings(
       ok(latest.map((event) => `${event.target}: ${event.action} ${eventTimeText(event)}`).join('; ') || 'none'),
       ...failed,
+      ...leftOffFindings(cluster),
       ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget)),
     );
   }),
@@ -165,6 +156,21 @@ function fencingOrSkip(facts: Facts): Fencing {
 /** The enabled devices that another node operates. */
 function actingDevices({ devices }: Fencing): Device[] {
   return devices.filter(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter' && kind !== 'watchdog');
+}
+
+/** What is wrong with the settings of a device behind the arbiter. */
+function parameterFinding(fencing: Fencing, device: Device): Finding | undefined {
+  const { id, params, defersPowerOn } = device;
+  const missing = pairsText(missingParameters(fencing, device));
+  if (missing)
+    return warning(`${id} lacks ${missing}`, 'it is asked for "off" instead of "reboot": run xcatha-setup again');
+  if (params.pcmk_on_action !== skippedPowerOn.pcmk_on_action || defersPowerOn || params.pcmk_reboot_action === 'off')
+    return undefined;
+  const removal = { command: `crm_resource --resource ${id} --delete-parameter pcmk_on_action` };
+  return warning(
+    `${id} has ${pairsText(skippedPowerOn)} without ${powerOnAttribute}=true, so a fenced node stays off`,
+    remedy`set pcmk_reboot_action=off if you intend that, or let Pacemaker power it on: ${removal}`,
+  );
 }
 
 /** A note, not a warning: many sites accept that a power loss needs an administrator. */

@@ -1,14 +1,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { addedParameters } from '../../../../lib/cluster/change/fencing-changes';
 import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
+import { render } from '../../../../lib/cluster/configuration/render';
 import * as files from '../../../../lib/host/files/local-file';
 import * as programs from '../../../../lib/host/programs/run';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { settlePowerOn } from '../../../../lib/pacemaker/fencing/power-on';
 import { deviceOf, readFencing } from '../../../../lib/pacemaker/fencing/topology';
-import { recordingLog } from '../../support';
+import { nodeAttributes } from '../../../../lib/pacemaker/node-attributes';
+import { recordingLog, sourceTree } from '../../support';
 import { arbiter, cluster, device, ipmi, level, ownDevices, ownLevels, registration, request } from './clusters';
 
 // A failover does not wait until a BMC has powered the fenced node on again.
@@ -23,6 +27,22 @@ test('a new BMC behind the arbiter leaves its "on" to the arbiter, and keeps its
   t.strictSame(values(fence.device.params), { ...skipped, pcmk_host_list: 'mn1' });
   t.has(values(fence.meta), mark);
 });
+
+for (const [format, file] of Object.entries({ crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' })) {
+  test(`${file} of a site has both settings, or neither if it writes its own meta attributes`, async (t) => {
+    const fences = [request('mn1', 'fence_ipmilan', address), request('mn2', 'fence_ipmilan', skipped)];
+    const { model } = registration(await cluster([]), fences);
+    const shipped = readFileSync(join(sourceTree, 'crm-templates', file), 'utf8');
+    const own = shipped.replace(/\{\{#each meta\}\}.*?\{\{\/each\}\}/s, ' failure-timeout=60');
+    const directory = t.testdir({ shipped: { [file]: shipped }, own: { [file]: own } });
+    const counts = (name: string) =>
+      [/[ "]pcmk_on_action/g, /[ "]xcatha-power-on/g].map(
+        (setting) => render(model, format, join(directory, name)).match(setting)?.length ?? 0,
+      );
+    t.strictSame(counts('shipped'), [2, 1]);
+    t.strictSame(counts('own'), [1, 0], "the site's own parameter of fence-mn2 stays");
+  });
+}
 
 const unaffected = {
   'a device that is to leave the node off': request('mn1', 'fence_ipmilan', { ...address, pcmk_reboot_action: 'off' }),
@@ -63,19 +83,26 @@ test('the settings are removed with the arbiter, but not the same parameter of t
 /** Powers mn1 on. The agent's calls exit with `codes`, and then with 0. */
 async function powerOn(t: Test, own: string, codes: number[] = []) {
   const cib = await cluster([arbiter, own, ipmi('fence-mn2', 'mn2', skipped, mark)], ownLevels);
+  const notes: string[] = [];
+  const environments: unknown[] = [];
   const calls: unknown[] = [];
-  const run = async (program, args, { input }) => {
+  const run = async (program, args, { input, env }) => {
+    environments.push(env);
     calls.push([program, ...args, input]);
     return { command: program, code: codes.shift() ?? 0, stdout: '', stderr: 'ERROR: Failed: no status' };
   };
   const module = t.mockRequire('../../../../lib/pacemaker/fencing/power-on', {
     '../../../../lib/pacemaker/access': { queryCib: async () => cib },
+    '../../../../lib/pacemaker/node-attributes': {
+      nodeAttributes,
+      setAttribute: async ({ name }, value) => notes.push(`${name}=${value}`),
+    },
     '../../../../lib/host/programs/run': { ...programs, run },
     '../../../../lib/host/files/local-file': { ...files, readLocalFile: (path) => `in ${path}\n` },
   });
   const log = recordingLog();
   await module.powerOn('mn1', log);
-  return { calls, log: log.lines.join('\n') };
+  return { calls, environments, notes, log: log.lines.join('\n') };
 }
 
 test("the target's device gets its parameters on standard input, also those of cibsecret", async (t) => {
@@ -91,6 +118,18 @@ test('a failure is retried once, and then logged', async (t) => {
   t.match(await powerOn(t, own, [1, 1]), { calls: { length: 2 }, log: 'could not power mn1 on: ERROR: Failed' });
 });
 
+test('a failure is published for status and check, and a success is not', async (t) => {
+  const own = ipmi('fence-mn1', 'mn1', skipped, mark);
+  const [note] = (await powerOn(t, own, [1, 1])).notes;
+  t.match(note, /^xcatha-left-off-mn1=20\d\d-.*: fence-mn1 could not power mn1 on: ERROR: Failed/);
+  t.strictSame((await powerOn(t, own, [1])).notes, []);
+});
+
+test('the agent runs without its own timeouts, as it does for Pacemaker', async (t) => {
+  const { environments } = await powerOn(t, ipmi('fence-mn1', 'mn1', skipped, mark));
+  t.strictSame(environments, [{ PCMK_service: 'pacemaker-fenced' }]);
+});
+
 const staysOff = {
   'is not marked': ipmi('fence-mn1', 'mn1', skipped),
   'has pcmk_reboot_action=off': ipmi('fence-mn1', 'mn1', { ...skipped, pcmk_reboot_action: 'off' }, mark),
@@ -99,7 +138,7 @@ const staysOff = {
 
 for (const [condition, own] of Object.entries(staysOff)) {
   test(`a node stays off if its device ${condition}`, async (t) => {
-    t.strictSame(await powerOn(t, own), { calls: [], log: '' });
+    t.strictSame(await powerOn(t, own), { calls: [], environments: [], notes: [], log: '' });
   });
 }
 
