@@ -1,7 +1,12 @@
+import { readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { attempt } from './failure';
+
 // Masks keys by their shape, and passwords by the syntax around them.
 //
 // A typing error destroys the syntax around a key, and a parser then quotes the key or a part of it. So keys are recognised by their shape.
 // Every way out of the program passes through maskKeys, because the CIB, the logs and the other node also hold text of earlier releases.
+// The name of a node can have the shape of a key too, so the names that this process knows are spared.
 
 /** Matched only to be skipped: escapes of JSON and of terminals, paths, and ids that look as random as a key. */
 const readable = [
@@ -34,32 +39,57 @@ const rejectedToken = /\/\S*(?::| line )\d+[:.].*(?:['"]|\\.)$/;
 /** How far back that position is looked for, in characters. */
 const lookBehind = 200;
 
+/** A shorter word of a name looks like no key, and could occur in one by chance. */
+const nameWord = /[A-Za-z\d]{6,}/g;
+const knownWords = new Set<string>();
+let knowsHosts = false;
+
+/** Keeps maskKeys from taking the names in this text for keys. Returns the text. */
+export function knownName<T extends string | undefined>(text: T): T {
+  for (const word of text?.match(nameWord) ?? []) knownWords.add(word);
+  return text;
+}
+
+/** Whether a run passes a test both as it is and without the known names in it. Those of hosts are read when they first matter. */
+function holdsBesideNames(run: string, test: (run: string) => boolean): boolean {
+  if (!test(run)) return false;
+  if (!knowsHosts)
+    knownName(`${hostname()} ${attempt(() => readFileSync('/etc/hosts', 'latin1'))?.replace(/#.*/g, '')}`);
+  knowsHosts = true;
+  return test(run.replace(nameWord, (word) => (knownWords.has(word) ? '' : word)));
+}
+
 /** Replaces keys, and parts of keys, by `***`. JSON stays valid. A key that consists of words cannot be recognised. */
 export function maskKeys(original: string): string {
   const text = original.replace(urlScanner, (match: string, run: string | undefined, at: number) => {
     if (run === undefined) return /^\/(?!dev\/(disk|mapper)\/)/.test(match) ? maskInPath(match) : match;
     // Before + or /, it is the beginning of ordinary base64, which is masked whole below.
-    return /[-_]/.test(run) && !/[+/]/.test(original.charAt(at + run.length)) && isSurelyRandom(run) ? '***' : match;
+    return /[-_]/.test(run) && !/[+/]/.test(original.charAt(at + run.length)) && holdsBesideNames(run, isSurelyRandom)
+      ? '***'
+      : match;
   });
   let keyEnd = Number.NEGATIVE_INFINITY;
   return text.replace(scanner, (match: string, run: string | undefined, at: number) => {
     if (run === undefined) return match;
-    const score = randomness(run);
-    const isKey =
-      hexKey.test(run) || encodesPassword(run) || score >= (/[^/]{12}/.test(run) || padding.test(run) ? 3 : 5);
     // Less evidence is needed for the rest of a key that a stray character has split, and for a rejected token.
     const isSuspect = () =>
       at - keyEnd <= 2 || (run[0] !== '/' && rejectedToken.test(text.slice(Math.max(0, at - lookBehind), at)));
-    if (!isKey && !(score >= 2 && isSuspect())) return match;
+    if (!holdsBesideNames(run, (part) => isKey(part) || (randomness(part) >= 2 && isSuspect()))) return match;
     keyEnd = at + run.length;
     return '***';
   });
 }
 
+function isKey(run: string): boolean {
+  return (
+    hexKey.test(run) || encodesPassword(run) || randomness(run) >= (/[^/]{12}/.test(run) || padding.test(run) ? 3 : 5)
+  );
+}
+
 /** A key may follow a path directly. Everything else in a path stays, hexadecimal digits too: it may be part of a command to copy. */
 function maskInPath(path: string): string {
   for (const { 1: run = '', index } of path.matchAll(/(?<=[/._-])(?=[a-z\d+]{0,19}[A-Z])(?=([\w+/=-]{20,}))/g))
-    if (isSurelyRandom(run) || encodesPassword(run.replace(/[/_-].*/, '')))
+    if (holdsBesideNames(run, (part) => isSurelyRandom(part) || encodesPassword(part.replace(/[/_-].*/, ''))))
       return `${path.slice(0, index)}***${path.slice(index + run.length)}`;
   return path;
 }

@@ -1,4 +1,5 @@
 import { Failure } from '../ocf/failure';
+import { knownName } from '../ocf/secrets';
 
 /** An XML element without text content: the CIB and the output of Pacemaker's tools use only attributes. */
 export interface XmlElement {
@@ -112,7 +113,7 @@ export function allNodes(cib: Cib): string[] {
 /** The names of the cluster nodes, also of those that are down; without remote and guest nodes. */
 export function clusterNodes(cib: Cib): string[] {
   return listedNodes(cib).flatMap(({ attributes: { type = 'member', uname = '' } }) =>
-    type === 'member' ? [uname] : [],
+    type === 'member' ? [knownName(uname)] : [],
   );
 }
 

@@ -5,6 +5,7 @@ import { sharedStorage, storageLimitMs } from '../host/storage/storage';
 import { rememberStuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { knownName } from '../ocf/secrets';
 import { type Activity, ActivityWatch, forgetBlocked, mainProcesses } from './activity';
 import { attachedSet } from './attached';
 
@@ -165,6 +166,9 @@ function rowsIn(answer: CommandResult, table: string): Row[] {
   throw new Failure('xcat-table', `cannot read table ${table}: ${failureText(answer)}`);
 }
 
+/** The columns that hold names of xCAT's objects, and never a secret. */
+const nameColumn = /^(node|groups|bmc|switch|provmethod|(group|image|net|route|zone)name)$/;
+
 /**
  * The rows of `tabdump` output: a header `#key,value,...`, then comma-separated values, quoted where they are not empty, a
  * quote inside doubled. Lines before the header (plugin noise) are passed over.
@@ -179,6 +183,8 @@ export function parseTable(text: string): Row[] {
     if (end === '\n') lines.push([]);
   }
   const [header = [], ...rows] = lines.filter((line) => line.length > 1 || line[0] !== '');
+  for (const [index, column] of header.entries())
+    if (nameColumn.test(column)) for (const row of rows) knownName(row[index]);
   return rows.map((row) => Object.fromEntries(header.map((column, index) => [column, row[index] ?? ''])));
 }
 

@@ -1,6 +1,8 @@
+import { knownName } from '../ocf/secrets';
+
 /** Formats node names as a range that xCAT's commands accept, such as cn[001-130],login1. */
 export function nodeRange(names: readonly string[]): string {
-  const left = new Set(sortedByNumber(names));
+  const left = new Set(sortedByNumber(names).map(knownName));
   const ranges: string[] = [];
   for (const name of left) {
     const [, prefix, first = '', suffix] = /^(.*\D)(\d{1,9})(\D*)$/.exec(name) ?? [];
@@ -9,7 +11,7 @@ export function nodeRange(names: readonly string[]): string {
     while (prefix !== undefined && left.delete(`${prefix}${after(last)}${suffix}`)) last = after(last);
     ranges.push(last === first ? name : `${prefix}[${first}-${last}]${suffix}`);
   }
-  return ranges.join(',');
+  return knownName(ranges.join(','));
 }
 
 /** A terminal may cut a pasted line at 4,095 characters. */

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { type Test, test } from 'tap';
@@ -9,6 +9,8 @@ import * as terminal from '../../lib/cli/terminal';
 import { emptyLog } from '../../lib/cluster/state/log';
 import { errorLine } from '../../lib/host/programs/error-line';
 import { openLog } from '../../lib/ocf/log';
+import * as secrets from '../../lib/ocf/secrets';
+import { parseTable } from '../../lib/xcat/client';
 import { goodFacts } from './check/samples';
 import { sourceTree } from './support';
 
@@ -70,15 +72,23 @@ test('the note of a failed drill has no key', async (t) => {
 });
 
 /** What a read-only command prints while the CIB has a failure with the stored reason. */
-async function printedBy(t: Test, name: 'status' | 'check', flags: object): Promise<string> {
+async function printedBy(
+  t: Test,
+  name: 'status' | 'check',
+  flags: object,
+  changes = {},
+  node = 'mn1',
+): Promise<string> {
   const failure = `<failure op_key="xcat-network_monitor_10000" node="mn1" exitstatus="error" exitcode="1" task="monitor"
     exitreason="${stored}" call="9" last-rc-change="2026-11-25 04:00:00 +00:00"/>`;
-  const mon = (xml: string) => xml.replace('</resources>', `</resources><failures>${failure}</failures>`);
-  const facts = await goodFacts({}, { mon });
+  const renamed = (xml: string) => `${xml.replaceAll('mn1', node)}\n`;
+  const mon = (xml: string) => renamed(xml.replace('</resources>', `</resources><failures>${failure}</failures>`));
+  const facts = await goodFacts(changes, { cib: renamed, mon });
   const ofStatus = { log: emptyLog, readiness: [], retrying: {}, leaseWaits: { known: [] }, isRetryTimerActive: {} };
   let printed = '';
   let work: (flags: object) => Promise<number>;
   const { addStatusCommand, addCheckCommand } = t.mockRequire(`${lib}/cli/${name}`, {
+    [`${lib}/ocf/secrets`]: secrets,
     [`${lib}/cli/command`]: { addReadOnlyCommand: (...args) => (work = args.at(-1)) },
     [`${lib}/cli/terminal`]: { ...terminal, print: (text) => (printed += text) },
     [`${lib}/cluster/state/joining`]: { awaitJoin: async () => {} },
@@ -99,3 +109,46 @@ for (const name of ['status', 'check'] as const) {
     }
   });
 }
+
+for (const [name, rack] of [
+  ['status', 1],
+  ['check', 2],
+] as const) {
+  test(`${name} shows the names of nodes that look like keys, and still no key`, async (t) => {
+    const [host, stem] = [`SR650v3r${rack}c9m01`, `SD650v3r${rack}c2n`];
+    const nodes = ['01', '02', '07'].map((at) => ({ name: stem + at, status: 'powering-on', mayBeWorking: false }));
+    const stuckBoots = { known: { nodes, backAt: 0, isRecent: false } };
+    for (const json of [false, true]) {
+      const printed = await printedBy(t, name, { json }, { stuckBoots }, host);
+      t.match(printed, `rpower '${stem}[01-02],${stem}07' boot`);
+      t.match(printed, ` on ${host}`);
+      t.equal(printed.split('***').length, printed.split(masked).length, 'nothing else is masked');
+      t.notMatch(printed, key.slice(0, 8));
+    }
+  });
+}
+
+test("names in xCAT's tables stay readable, and their secrets do not", async (t) => {
+  const [node, group, image] = ['SD650v3r5c2n01', 'SD650v3r5c2x', 'SD650v3r5c2n-rhels9-netboot'];
+  const secret = 'q7ZxLm2Rt9zB4nKd';
+  const line = `chdef ${node},${group} provmethod=${image} bmc=${node}-bmc; fence-${node}-monitor-${node} ${node}/eth0`;
+  t.match(secrets.maskKeys(line), /^chdef \*\*\*,\*\*\* provmethod=\*\*\*/);
+  parseTable(`#node,groups,password,comments\n"${node}","all,${group}","${secret}","${key}"\n`);
+  parseTable(`#imagename,environvar\n"${image}","TOKEN=${secret}"\n`);
+  parseTable(`#key,username,password\n"omapi","xcat_key","${key}"\n`);
+  t.equal(secrets.redact(line), line);
+  t.equal(secrets.maskKeys(`${node} ${secret} ${key}`), `${node} *** ***`);
+  for (const joint of ['', '/', '+', '-', '_', ' ', '='])
+    for (const one of [key, key.slice(0, 30), secret, 'q7/Zx+Lm2Rt9//zB4nKd8w==', '9f86d081884c7d659a2feaa0c55ad0'])
+      for (const text of [node + joint + one, one + joint + node])
+        t.notMatch(secrets.maskKeys(text), one.slice(6, 12), text);
+});
+
+test('an agent, which reads no table, knows the names in /etc/hosts, but not its comments', async (t) => {
+  mkdirSync('/etc', { recursive: true });
+  writeFileSync('/etc/hosts', `10.0.0.1 SD650v3r6c2n01.lab # ${key.slice(0, 30)}\n`);
+  const file = join(t.testdir({}), 'pacemaker.log');
+  const log = t.mockRequire(`${lib}/ocf/log`, {}).openLog('fake', { HA_LOGFILE: file });
+  log.warning(`SD650v3r6c2n01 has ${key.slice(0, 30)}`);
+  t.match(readFileSync(file, 'utf8'), 'SD650v3r6c2n01 has ***');
+});

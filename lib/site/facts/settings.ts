@@ -7,6 +7,7 @@ import { prefixLength } from '../../host/network/ip-address';
 import { readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../../host/storage/attachment';
 import { parseBoolean, wordsOf } from '../../ocf/parameters';
+import { knownName } from '../../ocf/secrets';
 import type { Cib } from '../../pacemaker/cib';
 import { currentAttachments } from '../../xcat/attached';
 import { configuredAttachments, type DatabaseEngine, standardPaths } from '../../xcat/layout';
@@ -68,7 +69,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
     ip: valueAt(vip, 'ip') ?? '',
     prefix: netmask === undefined ? undefined : prefixLength(netmask),
     nic: nic === undefined ? undefined : splitAlias(nic).nic,
-    hostname: valueAt(vip, 'hostname'),
+    hostname: knownName(valueAt(vip, 'hostname')),
     database,
     attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
     // Prefer current attachments, which record the file system that they were made from.
