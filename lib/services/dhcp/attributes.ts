@@ -5,7 +5,7 @@ import { wordsOf } from '../../ocf/parameters';
 import { isSet, type Row } from '../../xcat/client';
 import { type Host, hostNaming, type ResolvedNames } from '../../xcat/references/host-naming';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { enabledRows, type TableRows } from '../../xcat/references/rows';
+import { enabledRows, siteValue, type TableRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains, xcatmasterKeyword } from '../../xcat/tables';
 import {
   type InterfaceLayout,
@@ -36,7 +36,7 @@ export function wrongInterfaces(
   const [main, ...extra] = virtual;
   const isHome = (row: Row) => networkContains(row, main.ip) && row.mgtifname && !row.mgtifname.includes('!remote!');
   const networks = enabledRows(tables, 'networks').map((row) => (isHome(row) ? { ...row, mgtifname: probed } : row));
-  const asked = siteValue(tables, 'dhcpbackend').toLowerCase();
+  const asked = siteSetting(tables, 'dhcpbackend').toLowerCase();
   const isKea = backends[asked === 'isc' || asked === 'kea' ? asked : 'auto'] === 'kea';
   const isDetected = (nic: string) =>
     isKea ? networks.some(({ mgtifname }) => mgtifname === nic) : detectedNames.test(nic) || bridges.includes(nic);
@@ -46,7 +46,7 @@ export function wrongInterfaces(
   // An extra virtual address may be in a public network, where DHCP is not wanted.
   const hasRange = ({ ip }: HeldAddress) => networks.some((row) => networkContains(row, ip) && row.dynamicrange);
   // wrongSiteAttributes reports aliases.
-  const value = (siteValue(tables, 'dhcpinterfaces') || siteValue(tables, 'dhcpinterface')).replace(/:\d+\b/g, '');
+  const value = (siteSetting(tables, 'dhcpinterfaces') || siteSetting(tables, 'dhcpinterface')).replace(/:\d+\b/g, '');
   const naming = hostNaming(tables, [{ ...main, hostname }, ...extra], resolved);
   const layout: InterfaceLayout = { hosts, ip: main.ip, naming, hasServiceNodes: hasServiceNodes(tables) };
   const wanted = wantedDhcpInterfaces(value, {
@@ -54,10 +54,10 @@ export function wrongInterfaces(
     detected: [main, ...defined].map(({ nic }) => nic).filter(isDetected),
     required: [...new Set([main, ...extra.filter(hasRange)].map(({ nic }) => nic))],
   });
-  const isRight = wanted === value || isSet(siteValue(tables, 'externaldhcpservers'));
+  const isRight = wanted === value || isSet(siteSetting(tables, 'externaldhcpservers'));
   return [
     ...(isRight ? [] : changedInSite(tables, 'dhcpinterfaces', wanted)),
-    ...changedInSite(tables, 'dnsinterfaces', wantedDnsInterfaces(siteValue(tables, 'dnsinterfaces'), layout)),
+    ...changedInSite(tables, 'dnsinterfaces', wantedDnsInterfaces(siteSetting(tables, 'dnsinterfaces'), layout)),
     ...enabledRows(tables, 'networks')
       .filter(isHome)
       .flatMap((row) => changed(row, 'mgtifname', probed)),
@@ -69,7 +69,7 @@ export function wrongInterfaces(
  * site.
  */
 export function hasEntriesByName(tables: TableRows): boolean {
-  const parts = interfaceAttributes.flatMap((attribute) => parseInterfaceEntries(siteValue(tables, attribute)));
+  const parts = interfaceAttributes.flatMap((attribute) => parseInterfaceEntries(siteSetting(tables, attribute)));
   return parts.some(({ whose = '' }) => /[a-z]/i.test(whose));
 }
 
@@ -88,7 +88,7 @@ export function wrongGateways(tables: TableRows, { virtual, forwards }: Placemen
 /** The interface attributes with entries for a former address or name of the management node. */
 export function renamedInterfaceHosts(tables: TableRows, former: ServerReplacements): AttributeChange[] {
   return interfaceAttributes.flatMap((attribute) => {
-    const renamed = siteValue(tables, attribute).replace(
+    const renamed = siteSetting(tables, attribute).replace(
       /[\w.-]+(?=[^;|]*\|)/g,
       (host) => former.get(host.toLowerCase()) ?? host,
     );
@@ -109,7 +109,7 @@ export function withoutVirtualAddresses(
   const self = home.map(ownIn)[0]?.ip ?? node;
   const { isVirtual } = hostNaming(tables, virtual, resolved);
   const forSelf = (attribute: string) => {
-    const parts = parseInterfaceEntries(siteValue(tables, attribute));
+    const parts = parseInterfaceEntries(siteSetting(tables, attribute));
     if (!parts.some(({ whose = '' }) => wordsOf(whose).some(isVirtual))) return [];
     const own = (whose: string) =>
       wordsOf(whose)
@@ -135,16 +135,12 @@ function changed(row: Row, attribute: string, wanted: string): AttributeChange[]
 }
 
 function changedInSite(tables: TableRows, attribute: string, wanted: string): AttributeChange[] {
-  const found = enabledRows(tables, 'site').find(({ key }) => key === attribute)?.value ?? '';
+  const found = siteValue(tables, attribute) ?? '';
   return found.trim() === wanted ? [] : [{ table: 'site', object: '', attribute, found, wanted }];
 }
 
-function siteValue(tables: TableRows, key: string): string {
-  return (
-    enabledRows(tables, 'site')
-      .find((row) => row.key === key)
-      ?.value?.trim() ?? ''
-  );
+function siteSetting(tables: TableRows, key: string): string {
+  return siteValue(tables, key)?.trim() ?? '';
 }
 
 function hasServiceNodes(tables: TableRows): boolean {

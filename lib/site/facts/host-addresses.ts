@@ -8,7 +8,7 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import { attachedSet } from '../../xcat/attached';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { type Addressing, type PairNetwork, pairAddressing } from '../../xcat/references/addressing';
-import { enabledRows, type TableRows } from '../../xcat/references/rows';
+import { siteValue, type TableRows } from '../../xcat/references/rows';
 
 /** The hosts of the management node, as the cluster and the shared directory know them. */
 export interface Hosts {
@@ -32,7 +32,7 @@ export async function pairHere(
   tables: TableRows,
   deadline: Deadline,
 ): Promise<PairNetwork> {
-  const domain = enabledRows(tables, 'site').find(({ key }) => key === 'domain')?.value;
+  const domain = siteValue(tables, 'domain');
   const hostName = attachedSet() || isHostnameFixed() ? currentHostname() : undefined;
   return { virtual, held: await heldAddresses(deadline), hosts: readHosts(), domain, hostName };
 }

@@ -4,7 +4,7 @@ import { isNetworkMount, type Mount, mountOf, pathBehindLinks, readMounts } from
 import { isPseudo } from '../../host/storage/submounts';
 import { type Row, siteOf } from '../client';
 import { pathsIn } from '../data-paths';
-import { enabledRows, type TableRows } from '../references/rows';
+import { enabledRows, readSeveralTables, type TableRows } from '../references/rows';
 import { withVariables } from './synclist';
 
 // The files and directories of the management node that xCAT's tables name.
@@ -84,21 +84,12 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
   zone: { sshkeydir: {} },
 };
 
-/** The maximum number of parallel requests to xcatd. */
-const requestsAtOnce = 4;
-
 /** Reads tables, by default all that this directory's functions need. @throws what `read` throws. */
-export async function readFileTables(
+export function readFileTables(
   read: (table: string) => Promise<readonly Row[]>,
   names: readonly string[] = [...Object.keys(columns), 'nodetype', 'policy'],
 ): Promise<TableRows> {
-  const tables: Record<string, readonly Row[]> = {};
-  const queue = names.values();
-  const worker = async () => {
-    for (const table of queue) tables[table] = await read(table);
-  };
-  await Promise.all(Array.from({ length: requestsAtOnce }, worker));
-  return tables;
+  return readSeveralTables(names, read);
 }
 
 export function siteDirectories(tables: TableRows): { readonly install: string; readonly tftp: string } {

@@ -9,7 +9,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { nodeRange } from '../node-range';
 import { groupedBy, type Progress } from './change';
 import { originalWords, replaceServersInText, restoreWords, type ServerReplacements } from './replace-servers';
-import { enabledRows, type TableRows } from './rows';
+import { enabledRows, siteValue, type TableRows } from './rows';
 
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
 
@@ -30,11 +30,10 @@ const installPlaces = ['autoinst', 'mypostscripts'];
 
 /** Returns the directories and links that hold boot files, limited to those below the `shared` paths. Throws system errors. */
 export function bootFilePaths(tables: TableRows, shared: readonly string[]): string[] {
-  const site = (name: string) => enabledRows(tables, 'site').find(({ key }) => key === name)?.value;
   const existing = (paths: readonly string[]) =>
     [...new Set(paths.map((path) => resolve('/', path)))].filter((path) => isBelow(path, shared) && existsSync(path));
   const ofNodes = enabledRows(tables, 'noderes').flatMap(({ tftpdir }) => tftpdir || []);
-  const tftp = existing([site('tftpdir') || '/tftpboot', ...ofNodes]);
+  const tftp = existing([siteValue(tables, 'tftpdir') || '/tftpboot', ...ofNodes]);
   const links = tftp.flatMap((top) =>
     readdirSync(top, { withFileTypes: true }).flatMap((entry) =>
       entry.isFile() && tftpLink.test(entry.name) ? join(top, entry.name) : [],
@@ -42,7 +41,7 @@ export function bootFilePaths(tables: TableRows, shared: readonly string[]): str
   );
   const directories = [
     ...tftp.flatMap((top) => tftpPlaces.map((place) => join(top, place))),
-    ...installPlaces.map((place) => join(site('installdir') || '/install', place)),
+    ...installPlaces.map((place) => join(siteValue(tables, 'installdir') || '/install', place)),
   ];
   return [...existing(directories), ...links];
 }

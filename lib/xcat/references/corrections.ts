@@ -7,25 +7,16 @@ import { cellTexts } from './change';
 import { consoleServerChanges } from './console-servers';
 import { missingServerAttributes, nodesOf, strandedNodes } from './defaults';
 import { extraNetworkServers } from './extra-networks';
-import { cellOf, exchangedAttributes, rowsByKey, type TableRows, withChanges } from './rows';
+import { cellOf, exchangedAttributes, readSeveralTables, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
 import { serviceNetworks } from './service-nodes';
-
-/** Each request starts a Perl program and a child of xcatd. Too many at once can make the other programs of a check time out. */
-const requestsAtOnce = 4;
 
 export type TableReader = (table: string, deadline: Deadline) => Promise<Row[]>;
 
 /** All tables that the functions below need. @throws as readTable. */
-export async function readServerTables(deadline: Deadline, read: TableReader = readTable): Promise<TableRows> {
+export function readServerTables(deadline: Deadline, read: TableReader = readTable): Promise<TableRows> {
   const names = [...serverTables, 'nodelist', 'hosts', 'policy', 'servicenode'];
-  const rows = new Map<string, Row[]>();
-  const queue = names.values();
-  const readQueue = async () => {
-    for (const table of queue) rows.set(table, await read(table, deadline));
-  };
-  await Promise.all(Array.from({ length: requestsAtOnce }, readQueue));
-  return Object.fromEntries(names.map((table) => [table, rows.get(table) ?? []]));
+  return readSeveralTables(names, (table) => read(table, deadline));
 }
 
 /**

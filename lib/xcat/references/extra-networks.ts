@@ -3,7 +3,7 @@ import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { Row } from '../client';
 import { type AttributeChange, meansOwnServer, xcatmasterKeyword } from '../tables';
 import type { Addressing } from './addressing';
-import { enabledRows, type TableRows } from './rows';
+import { enabledRows, siteValue, type TableRows } from './rows';
 
 // Maintains the rows of xCAT's networks table for the additional virtual addresses.
 
@@ -34,7 +34,7 @@ export function extraNetworkServers(
   { master, extraVips, retired }: Addressing,
   ofServiceNodes: readonly string[] = [],
 ): AttributeChange[] {
-  const siteServers = enabledRows(tables, 'site').find(({ key }) => key === 'nameservers')?.value ?? '';
+  const siteServers = siteValue(tables, 'nameservers') ?? '';
   const inherited = siteServers.split(',').map((server) => server.trim());
   return enabledRows(tables, 'networks').flatMap((row) => {
     const { netname: object = '', tftpserver = '', nameservers } = row;

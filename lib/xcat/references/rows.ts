@@ -1,4 +1,4 @@
-import type { Row } from '../client';
+import { isEnabled, type Row } from '../client';
 import type { AttributeChange } from '../tables';
 import { replaceServersInList, replaceServersInText, type ServerReplacements } from './replace-servers';
 import { keyColumnOf, type ServerColumns, serverColumns, siteColumns } from './schema';
@@ -6,9 +6,30 @@ import { keyColumnOf, type ServerColumns, serverColumns, siteColumns } from './s
 /** Rows by the name of their table. */
 export type TableRows = Readonly<Partial<Record<string, readonly Row[]>>>;
 
+/** Each request starts a Perl program and a child of xcatd. Too many at once can make the other programs of a check time out. */
+const requestsAtOnce = 4;
+
+/** @throws what `read` throws. */
+export async function readSeveralTables(
+  names: readonly string[],
+  read: (table: string) => Promise<readonly Row[]>,
+): Promise<TableRows> {
+  const rows = new Map<string, readonly Row[]>();
+  const queue = names.values();
+  const readQueue = async () => {
+    for (const table of queue) rows.set(table, await read(table));
+  };
+  await Promise.all(Array.from({ length: requestsAtOnce }, readQueue));
+  return Object.fromEntries(names.map((table) => [table, rows.get(table) ?? []]));
+}
+
 /** The rows of a table that xCAT uses. */
 export function enabledRows(tables: TableRows, table: string): Row[] {
-  return (tables[table] ?? []).filter(({ disable = '' }) => /^(0|no)?$/i.test(disable));
+  return (tables[table] ?? []).filter(isEnabled);
+}
+
+export function siteValue(tables: TableRows, key: string): string | undefined {
+  return enabledRows(tables, 'site').find((row) => row.key === key)?.value;
 }
 
 /** The values in which `exchange` replaces a server. */
