@@ -1,8 +1,8 @@
 import { readLocalFile } from '../host/files/local-file';
 import { address, fields, flag, listOf, number } from '../host/files/shape';
 import type { HeldAddress } from '../host/network/addresses';
-import { isIPv4, networkAddress, sameNetwork } from '../host/network/ip-address';
-import { masquerades, type Network, sourceNatRules } from '../host/network/source-nat';
+import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
+import { masquerades, sourceNatRules } from '../host/network/source-nat';
 import type { Deadline } from '../ocf/deadline';
 import { type Finding, problem } from '../site/finding';
 import { isEnabled, readTable } from '../xcat/client';

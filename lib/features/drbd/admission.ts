@@ -1,4 +1,4 @@
-import { sameIp, sameNetwork } from '../../host/network/ip-address';
+import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
 import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
 import { type Finding, problem } from '../../site/finding';
@@ -87,7 +87,7 @@ export function hostsProblem(
 export interface NewHost {
   readonly node: string;
   readonly given: string | undefined;
-  readonly held: readonly { readonly ip: string; readonly prefix: number }[];
+  readonly held: readonly Network[];
   readonly ofCorosync: string;
 }
 

@@ -3,8 +3,9 @@ import { hasOldRoles } from '../../cluster/state/storage';
 import { ipProblem } from '../../host/network/ip-address';
 import { printable } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
+import type { Options } from '../../site/options';
 import type { Feature } from '../feature';
-import { readDrbdAddress, readDrbdRecord } from './record';
+import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
 import { drbdClone } from './resources';
 
 /** A disk that DRBD replicates for the shared directory (--drbd). */
@@ -32,18 +33,8 @@ export const drbdFeature: Feature = {
 /** The file systems that the set-up can make. The first is the default. */
 const drbdFileSystems = ['ext4', 'xfs'] as const;
 
-/** The texts of the options that concern DRBD. */
-interface DrbdTexts {
-  readonly drbd?: string | undefined;
-  readonly drbdAddresses?: readonly string[] | undefined;
-  readonly fstype?: string | undefined;
-  readonly mountOptions?: string | undefined;
-  readonly device?: string | undefined;
-  readonly after?: string | undefined;
-}
-
 /** Validates the DRBD options. Returns one message for each problem, naming the option. */
-function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: DrbdTexts): string[] {
+function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: Options): string[] {
   if (drbd === undefined) return drbdAddresses.length > 0 ? ['--drbd-address requires --drbd'] : [];
   const problems: string[] = [];
   if (!/^\/[\w./:@+=,#-]+$/.test(drbd)) {
@@ -66,7 +57,10 @@ function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: DrbdT
 }
 
 /** The file system on /dev/drbdMINOR. */
-export function drbdFileSystem(minor: number, { fstype, mountOptions }: DrbdTexts): FileSystemRequest {
+export function drbdFileSystem(
+  minor: number,
+  { fstype, mountOptions }: Partial<Pick<DrbdRecord, 'fstype' | 'mountOptions'>>,
+): FileSystemRequest {
   const options = mountOptions === undefined ? {} : { options: mountOptions };
   return { device: `/dev/drbd${minor}`, type: fstype ?? drbdFileSystems[0], ...options };
 }

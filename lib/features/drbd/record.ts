@@ -1,7 +1,7 @@
 import { createPropertySet, dropPropertySet, propertySetXml, readPropertySet } from '../../cluster/property-set';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import type { DrbdLayout } from './resource-file';
+import type { DrbdHost, DrbdLayout } from './resource-file';
 
 /**
  * The DRBD settings that the first node has chosen. The second node needs them before it can read the shared directory, so they are stored
@@ -77,7 +77,7 @@ export async function dropDrbdRecord(set: string, access: ClusterAccess = {}): P
 }
 
 /** Reads NODE=ADDRESS. */
-export function readDrbdAddress(text: string): { readonly node: string; readonly ip: string } {
+export function readDrbdAddress(text: string): DrbdHost {
   const [, node = '', ip = ''] = /^([\w.-]+)=(.*)$/.exec(text) ?? [];
   return { node, ip };
 }

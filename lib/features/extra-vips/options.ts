@@ -4,6 +4,7 @@ import { interfaceProblem } from '../../host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
 import { addressFields, readVirtualAddress, virtualAddressForm } from '../../host/network/virtual-address';
 import { printable } from '../../ocf/parameters';
+import type { Options } from '../../site/options';
 import type { Feature } from '../feature';
 import { addressesToRegister, extraVipResources } from './resources';
 
@@ -30,12 +31,7 @@ export const extraVipsFeature: Feature = {
 };
 
 /** Validates the values of --extra-vip, individually and against the other options. */
-export function extraVipProblems(options: {
-  readonly extraVips?: readonly string[];
-  readonly ip?: string;
-  readonly ping?: readonly string[];
-}): string[] {
-  const { extraVips = [], ip: main, ping = [] } = options;
+export function extraVipProblems({ extraVips = [], ip: main, ping = [] }: Options): string[] {
   const addresses = extraVips.map((text) => readVirtualAddress(text).ip);
   const conflict = (ip: string, index: number): string | undefined => {
     if (ip === main) return 'is the address of --vip: give another one';

@@ -25,9 +25,9 @@ import {
   removeIncoming,
 } from '../../steps/copy';
 import { localSize, outageText, sizeText, spaceProblem } from '../../steps/space';
-import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../steps/step';
+import { type Step, type StepIo, StepPlan, type StepRun } from '../../steps/step';
 import { collectCovered, listLocal, mergeIntoShared } from '../../steps/switch/covered';
-import { otherWriters, patienceMs, requireNoWriters } from '../../steps/switch/writers';
+import { otherWriters, patienceMs, requireNoWriters, type Services } from '../../steps/switch/writers';
 import { attachedBy } from '../../xcat/attached';
 import { shareAttachments } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
@@ -144,10 +144,7 @@ function localAmong(directory: string, paths: readonly string[]): Attachment[] {
 }
 
 /** All units of the site, since they may write at any time, and the resources whose services have files open in the paths. */
-export async function servicesToPause(
-  context: Pick<SetupContext, 'units' | 'database'>,
-  local: readonly Attachment[],
-): Promise<Paused> {
+export async function servicesToPause(context: Services, local: readonly Attachment[]): Promise<Paused> {
   if (local.length === 0) return { units: [], resources: [] };
   const registered = registeredUnits(await queryCib());
   const running = await runningSiteUnits({ units: registered });

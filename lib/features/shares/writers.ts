@@ -5,14 +5,11 @@ import type { Writer } from '../../host/programs/writers';
 import { catalogue, unitsOf } from '../../services/catalogue';
 import { running } from '../../services/running';
 import { xcatdProcesses } from '../../services/xcatd/service';
-import type { SetupContext } from '../../steps/step';
-import { otherWriters } from '../../steps/switch/writers';
+import { otherWriters, type Services } from '../../steps/switch/writers';
 import { xcatdUnit } from '../../xcat/layout';
 
 // While the management node runs, a path is switched by stopping only what writes to it. The plan and the run both ask here, so that the
 // plan accepts no writer that the run would leave running.
-
-type Services = Pick<SetupContext, 'units' | 'database'>;
 
 /** The resources to stop, so that their services no longer write to these paths. */
 export function writingResources(paths: readonly string[], database: Services['database']): string[] {

@@ -2,6 +2,12 @@
 
 export type IpFamily = 4 | 6;
 
+/** A network, given by any of its addresses. */
+export interface Network {
+  readonly ip: string;
+  readonly prefix: number;
+}
+
 /** The family of an address, or undefined for a text that is none. */
 export function familyOf(text: string): IpFamily | undefined {
   const bytes = bytesOf(text);

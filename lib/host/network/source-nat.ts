@@ -2,15 +2,10 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { isInstalled, run, runOk } from '../programs/run';
-import { hexDigits, isIPv4, prefixLength } from './ip-address';
+import { hexDigits, isIPv4, type Network, prefixLength } from './ip-address';
 
 // Whether this host masquerades for an IPv4 network. Container engines and libvirt have such rules too, but only for their own networks, or
 // for packets with a mark.
-
-export interface Network {
-  readonly ip: string;
-  readonly prefix: number;
-}
 
 /** The first and the last address, as numbers. */
 type Range = readonly [number, number];

@@ -1,5 +1,5 @@
 import type { HeldAddress } from './addresses';
-import { canonicalIp, prefixLength, sameNetwork } from './ip-address';
+import { canonicalIp, type Network, prefixLength, sameNetwork } from './ip-address';
 
 /** An address that moves with the management node. Without `prefix` and `nic`, each node takes those of its own address in that network. */
 export interface VirtualAddress {
@@ -10,9 +10,9 @@ export interface VirtualAddress {
   readonly hostname?: string | undefined;
 }
 
-/** The first of the addresses that is in a network, which is given by any of its addresses. */
+/** The first of the addresses that is in a network. */
 export function virtualAddressIn<Address extends VirtualAddress>(
-  network: { readonly ip: string; readonly prefix: number },
+  network: Network,
   addresses: readonly Address[],
 ): Address | undefined {
   return addresses.find(({ ip }) => sameNetwork(ip, network.ip, network.prefix));

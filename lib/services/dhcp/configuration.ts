@@ -5,8 +5,8 @@ import {
   readConfigFiles,
   writeConfigFiles,
 } from '../../host/files/config-files';
-import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
-import { isIPv4, sameNetwork } from '../../host/network/ip-address';
+import { heldAddresses } from '../../host/network/addresses';
+import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { virtualAddressIn } from '../../host/network/virtual-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
@@ -29,8 +29,6 @@ const backends = {
   kea: { server: 'kea-dhcp4', paths: ['/etc/kea/kea-dhcp4.conf'], settings: keaSettings, identifiers: keaIdentifiers },
 } as const;
 
-type Address = Pick<HeldAddress, 'ip' | 'prefix'>;
-
 /** The files that must change to name the virtual addresses, and what is wrong with the originals. */
 export interface Correction {
   readonly files: ConfigFiles;
@@ -43,8 +41,8 @@ export interface Correction {
 export function withVirtualAddresses(
   backend: DhcpBackend,
   found: ConfigFiles,
-  virtual: readonly Address[],
-  held: readonly Address[],
+  virtual: readonly Network[],
+  held: readonly Network[],
 ): Correction {
   const { settings, identifiers } = backends[backend];
   const ipv4 = virtual.filter(({ ip }) => isIPv4(ip));

@@ -11,7 +11,7 @@ import type { SetupContext, StepIo } from '../step';
 /** How long to wait: for a plan, while services are stopped, while they run, and before giving up a finished first copy. */
 export const patienceMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
 
-type Services = Pick<SetupContext, 'units' | 'database'>;
+export type Services = Pick<SetupContext, 'units' | 'database'>;
 export type WaitIo = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
 
 /** The writers in these paths. The shell that has started this command cannot leave while we wait, so it does not count. */

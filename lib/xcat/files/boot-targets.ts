@@ -3,6 +3,7 @@ import { join, normalize } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { failureCause, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
+import type { SiteDirectories } from './table-files';
 
 /** Below the tftp directory: the scripts of pxelinux, xnba, grub2, petitboot and yaboot. */
 const scriptPlaces = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
@@ -18,10 +19,7 @@ export interface BootTarget {
 }
 
 /** Returns the files that the boot files load from the management node. @throws Error. */
-export async function bootTargets(
-  directories: { readonly install: string; readonly tftp: string },
-  deadline: Deadline,
-): Promise<BootTarget[]> {
+export async function bootTargets(directories: SiteDirectories, deadline: Deadline): Promise<BootTarget[]> {
   const places = scriptPlaces.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
   if (places.length === 0) return [];
   const targets = new Map<string, BootTarget>();
@@ -50,10 +48,7 @@ export async function bootTargets(
  * Maps a name in a boot file to a local path. Returns undefined for a file that xCAT does not serve, a boot loader module, or a name with a
  * variable.
  */
-function servedPath(
-  name: string,
-  { install, tftp }: { readonly install: string; readonly tftp: string },
-): string | undefined {
+function servedPath(name: string, { install, tftp }: SiteDirectories): string | undefined {
   const [, server, rest = ''] = /^(\w+:\/\/[^/]*)?(.*)$/s.exec(name) ?? [];
   if (/^-|[$(,?]|\.c32$/.test(rest)) return undefined;
   const path = normalize(`/${rest}`);

@@ -2,17 +2,13 @@ import { existsSync } from 'node:fs';
 import { isSkipped } from '../../host/files/path-lookup';
 import type { Deadline } from '../../ocf/deadline';
 import type { TableRows } from '../references/rows';
-import { bootTargets } from './boot-targets';
+import { type BootTarget, bootTargets } from './boot-targets';
 import { kernelsInUse } from './images';
 import { namedFiles } from './includes';
 import { foreignMounts, siteDirectories } from './table-files';
 
-export interface MissingFile {
-  readonly path: string;
-  /** The first of the references to it. */
-  readonly namedBy: string;
-  readonly count: number;
-}
+/** `namedBy` is the first of the references to it, in a table, a list or a boot file. */
+export type MissingFile = BootTarget;
 
 export const missingAdvice =
   'put the files back, or correct what names them; repeat copycds for media, and genimage, packimage and nodeset for images';

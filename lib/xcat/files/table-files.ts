@@ -92,7 +92,9 @@ export function readFileTables(
   return readSeveralTables(names, read);
 }
 
-export function siteDirectories(tables: TableRows): { readonly install: string; readonly tftp: string } {
+export type SiteDirectories = Readonly<Record<'install' | 'tftp', string>>;
+
+export function siteDirectories(tables: TableRows): SiteDirectories {
   const { installDirectory = '/install', tftpDirectory = '/tftpboot' } = siteOf(tables.site ?? []);
   return { install: installDirectory, tftp: tftpDirectory };
 }

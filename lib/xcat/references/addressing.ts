@@ -1,16 +1,10 @@
 import { textLines } from '../../host/files/text-file';
 import { parseHostsLine } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
-import { isIPv4, sameNetwork } from '../../host/network/ip-address';
+import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
 import type { ResolvedNames } from './host-naming';
 import type { ServerReplacements } from './replace-servers';
-
-interface Network {
-  /** This host's own address in it. */
-  readonly ip: string;
-  readonly prefix: number;
-}
 
 /** The addresses by which compute nodes are to reach the management node, and those that they must not use. */
 export interface Addressing {
@@ -26,7 +20,7 @@ export interface Addressing {
   readonly exchange: ServerReplacements;
   /** Addresses and names of individual hosts in networks that have no virtual address to replace them. */
   readonly stranded: readonly string[];
-  /** This host's networks, each with its virtual address if it has one. Empty for a removal, when xCAT's default is correct. */
+  /** This host's address in each of its networks, with the virtual one if there is one. Empty for a removal, when xCAT's default is correct. */
   readonly networks: readonly (Network & { readonly server: string | undefined })[];
   readonly resolved: ResolvedNames;
 }
