@@ -46,6 +46,12 @@ export async function replaceFile(path: string, text: string | Uint8Array, mode 
   syncDirectory(dirname(target));
 }
 
+/** Like replaceFile, but first creates the directories above the file. */
+export async function putFile(path: string, text: string, mode?: number): Promise<void> {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  await replaceFile(path, text, mode);
+}
+
 /** Replaces a link with a file, or a file with a link, in one step. Throws system errors. */
 export function replaceEntry(path: string, entry: { readonly text: Uint8Array } | { readonly target: string }): void {
   const temporary = temporaryOf(path);
@@ -134,6 +140,5 @@ export function readRecord<T>(path: string, whole: (value: unknown) => T | undef
 
 /** Writes a JSON record atomically and durably, readable only by root. Throws system errors. */
 export async function writeRecord(path: string, record: unknown): Promise<void> {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-  await replaceFile(path, JSON.stringify(record), 0o600);
+  await putFile(path, JSON.stringify(record), 0o600);
 }

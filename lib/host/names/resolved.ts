@@ -1,8 +1,8 @@
-import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
+import { existsSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { removeFile, replaceFile } from '../files/atomic-file';
+import { putFile, removeFile } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { sameIp } from '../network/ip-address';
 import { runOk } from '../programs/run';
@@ -23,8 +23,7 @@ export async function hideFromResolved(virtual: readonly string[], deadline: Dea
   if (!(isRunning || belongsToResolved()) || hasOwnServers()) return;
   const listed = belongsToResolved() ? [] : nameserversOf(readNameFile(resolvFile) ?? '');
   const servers = listed.filter((server) => !virtual.some((ip) => sameIp(ip, server)));
-  mkdirSync(dirname(dropIn), { recursive: true, mode: 0o755 });
-  await replaceFile(dropIn, `[Resolve]\nDNS=${servers.join(' ')}\n`);
+  await putFile(dropIn, `[Resolve]\nDNS=${servers.join(' ')}\n`);
   if (isRunning) await restartResolved([], deadline);
 }
 

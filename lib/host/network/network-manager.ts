@@ -1,7 +1,6 @@
-import { existsSync, mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
-import { removeFile, replaceFile } from '../files/atomic-file';
+import { putFile, removeFile } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { isInstalled, runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
@@ -23,8 +22,7 @@ export async function protectFromNetworkManager(
   const settings = [...(resolvConf ? ['rc-manager=unmanaged'] : []), ...(hostname ? ['hostname-mode=none'] : [])];
   const isWanted = settings.length > 0 && isInstalled('NetworkManager');
   if (!isWanted && !existsSync(runtimeFile)) return;
-  mkdirSync(dirname(runtimeFile), { recursive: true, mode: 0o755 });
-  await replaceFile(runtimeFile, `${['[main]', ...settings].join('\n')}\n`);
+  await putFile(runtimeFile, `${['[main]', ...settings].join('\n')}\n`);
   if (unitProcesses('NetworkManager').length > 0)
     await runOk('nmcli', ['general', 'reload', 'conf'], { deadline, timeoutMs: 5000 });
   // Remove the file last, so that the next stop repeats the reload if this one is killed before it.

@@ -1,7 +1,7 @@
-import { mkdirSync, rmdirSync } from 'node:fs';
+import { rmdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { attempt } from '../../ocf/failure';
-import { removeFile, replaceFile } from '../files/atomic-file';
+import { putFile, removeFile } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { namesIn, readLocalFile } from '../files/local-file';
 
@@ -52,8 +52,7 @@ export async function protectFromNetworkd(addresses: readonly { readonly nic: st
   for (const { dropIn, setting } of links) {
     const text = `[Network]\n${setting}\n`;
     if (readLocalFile(dropIn) === text) continue;
-    mkdirSync(dirname(dropIn), { recursive: true, mode: 0o755 });
-    await replaceFile(dropIn, text);
+    await putFile(dropIn, text);
   }
   for (const name of namesIn(runtimeDirectory).filter((one) => one.endsWith('.network.d'))) {
     const dropIn = join(runtimeDirectory, name, dropInName);

@@ -1,6 +1,5 @@
-import { existsSync, mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { removeFile, replaceFile } from '../../host/files/atomic-file';
+import { existsSync } from 'node:fs';
+import { putFile, removeFile } from '../../host/files/atomic-file';
 import { jsonValue, withFields } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
@@ -26,6 +25,5 @@ export function isSetUp(): boolean {
 /** Records which data set this node belongs to; undefined removes the record. Throws system errors. */
 export async function writeLocalSet(set: string | undefined): Promise<void> {
   if (set === undefined) return removeFile(localSetFile);
-  mkdirSync(dirname(localSetFile), { recursive: true, mode: 0o755 });
-  await replaceFile(localSetFile, `${JSON.stringify({ set })}\n`);
+  await putFile(localSetFile, `${JSON.stringify({ set })}\n`);
 }
