@@ -5,6 +5,11 @@ import { archiveMs } from './archive';
 /** Few enough for the kernel's limit on arguments. */
 const treesPerCall = 250;
 
+/** The arguments with which find leaves out these paths and all below them. Its tests follow. */
+export function pruning(paths: readonly string[]): string[] {
+  return paths.flatMap((path) => ['-path', literalPattern(path), '-prune', '-o']);
+}
+
 /**
  * The paths in any number of trees that pass find's `tests`, each directory before its content. Links are not followed, `pruned` paths
  * are left out with all below them, and files may vanish meanwhile. @throws Error.
@@ -14,10 +19,9 @@ export async function findPaths(
   { pruned = [], tests = [] }: { readonly pruned?: readonly string[]; readonly tests?: readonly string[] },
   stop?: AbortSignal,
 ): Promise<string[]> {
-  const prune = pruned.flatMap((path) => ['-path', literalPattern(path), '-prune', '-o']);
   const found: string[][] = [];
   for (let at = 0; at < trees.length; at += treesPerCall) {
-    const args = [...trees.slice(at, at + treesPerCall), ...prune, ...tests, '-print0'];
+    const args = [...trees.slice(at, at + treesPerCall), ...pruning(pruned), ...tests, '-print0'];
     const result = await run('find', args, { timeoutMs: archiveMs, stop });
     const errors = result.stderr.split('\n').filter((line) => line && !line.endsWith('No such file or directory'));
     if (result.code === undefined || errors.length > 0)

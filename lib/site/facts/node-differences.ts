@@ -1,5 +1,6 @@
+import { pruning } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
-import { literalPattern, pseudoPathsIn } from '../../host/storage/submounts';
+import { pseudoPathsIn } from '../../host/storage/submounts';
 import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
 import type { NodeRecord, OwnAddress } from '../../xcat/records/node-record';
@@ -23,10 +24,8 @@ export interface Difference {
 export function ownersCommand(paths: readonly string[], depth?: number): string[] {
   const down = depth === undefined ? [] : ['-maxdepth', String(depth)];
   const notRoots = ['(', '!', '-uid', '0', '-o', '!', '-gid', '0', ')'];
-  const pseudo = paths.flatMap((path) =>
-    pseudoPathsIn(path).flatMap((below) => ['-path', literalPattern(path + below), '-prune', '-o']),
-  );
-  const pruned = [...pseudo, '-name', 'rootimg', '-prune', '-o'];
+  const pseudo = paths.flatMap((path) => pseudoPathsIn(path).map((below) => path + below));
+  const pruned = [...pruning(pseudo), '-name', 'rootimg', '-prune', '-o'];
   return ['find', '-H', ...paths, ...down, ...pruned, ...notRoots, '-printf', '%U %G\\n'];
 }
 

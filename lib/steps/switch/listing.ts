@@ -1,11 +1,11 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { pruning } from '../../host/files/find';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { failureText, runOk } from '../../host/programs/run';
 import type { Attachment } from '../../host/storage/attachment';
 import { runIn, type Tree } from '../../host/storage/local-tree';
-import { literalPattern } from '../../host/storage/submounts';
 import { Failure } from '../../ocf/failure';
 import { sampleText } from '../../site/finding';
 import { isListed, listingFiles } from '../../xcat/records/listings';
@@ -101,9 +101,7 @@ async function keep(listing: string, side: string): Promise<void> {
 }
 
 function findArguments({ path, mounts }: Tree): string[] {
-  const pruned = mounts.flatMap(({ name, isOwnDisk }) =>
-    isOwnDisk ? [] : ['-path', literalPattern(path + name), '-prune', '-o'],
-  );
+  const pruned = pruning(mounts.filter(({ isOwnDisk }) => !isOwnDisk).map(({ name }) => path + name));
   // A directory's size and times only reflect its entries.
   const directory = ['-type', 'd', '-printf', 'd:%m:%U:%G %i 0 0 0 /%P\\0'];
   return ['-H', path, ...pruned, ...directory, '-o', '-printf', '%y %i %s %T@ %C@ /%P\\0'];
