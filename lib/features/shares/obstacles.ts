@@ -1,11 +1,9 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { run } from '../../host/programs/run';
-import { checkAttachable } from '../../host/storage/attaching';
-import { attachmentState } from '../../host/storage/attachment';
+import { notAttached } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
-import { localPath } from '../../site/facts/local-path';
+import { attachObstacle, localPath } from '../../site/facts/local-path';
 import { accountDifferences, ownersCommand, parseOwners } from '../../site/facts/node-differences';
 import type { SetupContext } from '../../steps/step';
 import { awaitWriters, foreignWriters, patienceMs } from '../../steps/switch/writers';
@@ -26,7 +24,7 @@ export async function shareProblems(context: SetupContext): Promise<string[]> {
 /** Returns why already shared paths cannot be attached on this node. */
 async function obstacles({ directory, shares, newShares, manifest, relayed }: SetupContext): Promise<string[]> {
   const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
-  const detached = shared.filter((attachment) => attachmentState(attachment) !== 'attached');
+  const detached = notAttached(shared);
   if (detached.length === 0) return [];
   const sources = detached.map(({ source }) => source);
   const kinds = relayed
@@ -34,11 +32,8 @@ async function obstacles({ directory, shares, newShares, manifest, relayed }: Se
     : await sharedStorage(directory, Deadline.in(lookMs)).kinds(sources);
   return detached.flatMap((attachment, at) => {
     const { path, source } = attachment;
-    try {
-      checkAttachable(attachment, 'bind');
-    } catch (error) {
-      return [messageOf(error)];
-    }
+    const obstacle = attachObstacle(attachment, 'bind');
+    if (obstacle !== undefined) return [obstacle];
     const { kind, real } = localPath(path);
     if (kinds[at] === 'absent') return [`${source} is missing: restore it from a backup`];
     if (real !== path)
@@ -84,9 +79,7 @@ async function ownerProblems(context: SetupContext): Promise<string[]> {
 
 async function writerProblems(context: SetupContext): Promise<string[]> {
   const { directory, newShares } = context;
-  const local = shareAttachments(directory, newShares).filter(
-    (attachment) => attachmentState(attachment) !== 'attached',
-  );
+  const local = notAttached(shareAttachments(directory, newShares));
   const paths = local.map(({ path }) => path);
   // The first set-up stops all of xCAT.
   const find = attachedBy(shareddata.name) ? unpausedWriters : foreignWriters;

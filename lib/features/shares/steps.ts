@@ -4,7 +4,7 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
-import { type Attachment, attachmentState } from '../../host/storage/attachment';
+import { type Attachment, attachmentState, notAttached } from '../../host/storage/attachment';
 import { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
@@ -84,7 +84,8 @@ export const shares: Step<SharesMemo> = {
         `${shareddata.name} is not started on ${node}, or was started by an earlier release: wait for it, or restart it`,
       );
     }
-    const local = localAmong(directory, newShares);
+    // An interrupted run may have attached some.
+    const local = notAttached(shareAttachments(directory, newShares));
     for (const { path, source } of local) {
       if (memo?.moved.includes(path) || !(await existsOnStorage(directory, source))) continue;
       return StepPlan.impossible(`${source} already exists, and may differ from ${path}: move it away`);
@@ -110,7 +111,7 @@ export const shares: Step<SharesMemo> = {
     const { directory, node, manifest } = context;
     if (!manifest) return;
     if (work.memo) await finish(work.memo, work);
-    const local = localAmong(directory, context.newShares);
+    const local = notAttached(shareAttachments(directory, context.newShares));
     await preCopy(
       local.map(({ path }) => incomingCopy(path, directory, node)),
       work,
@@ -136,11 +137,6 @@ function singleFileNote(paths: readonly string[]): string[] {
   const files = paths.filter((path) => localPath(path).kind === 'file');
   const effect = 'a shared single file is a mount point, so sed -i, mv and logrotate fail on it';
   return files.length > 0 ? [`from then on, edit ${listText(files)} in place: ${effect}`] : [];
-}
-
-/** Returns the paths that are not attached yet. An interrupted run may have attached some. */
-function localAmong(directory: string, paths: readonly string[]): Attachment[] {
-  return shareAttachments(directory, paths).filter((attachment) => attachmentState(attachment) !== 'attached');
 }
 
 /** All units of the site, since they may write at any time, and the resources whose services have files open in the paths. */

@@ -6,7 +6,6 @@ import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run, runOk } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { startUnit } from '../../host/programs/units';
-import { checkAttachable } from '../../host/storage/attaching';
 import {
   type AttachMode,
   type Attachment,
@@ -25,6 +24,7 @@ import { siteConfigurations } from '../../services/data/site-configuration';
 import { runsTftp } from '../../services/xcatd/service';
 import { claimant, readOwner, releaseOwnership } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
+import { attachObstacle } from '../../site/facts/local-path';
 import { ownersCommand, parseOwners } from '../../site/facts/node-differences';
 import { inventoryText } from '../../site/facts/own-xcat';
 import { ownSite } from '../../site/facts/site-table';
@@ -145,7 +145,7 @@ export const data: Step<DataMemo> = {
     if (manifest) {
       // Detect these now, rather than when the management node has to start here.
       const obstacles = attachments.flatMap(
-        (attachment) => obstacleAt(attachment, context.registeredAttach ?? context.attach) ?? [],
+        (attachment) => attachObstacle(attachment, context.registeredAttach ?? context.attach) ?? [],
       );
       if (obstacles.length > 0) return StepPlan.impossible(...obstacles);
       return StepPlan.done(`data set ${manifest.set}${joined && `, joined by ${joined}`}`);
@@ -368,16 +368,7 @@ function attachProblem(attachment: Attachment, mode: AttachMode): string | undef
   if (existsSync(asidePath(path)) && attachmentState(attachment) === 'detached' && existsSync(path)) {
     return `${path} and ${asidePath(path)} both exist: move away the one that is not needed`;
   }
-  return obstacleAt(attachment, mode);
-}
-
-function obstacleAt(attachment: Attachment, mode: AttachMode): string | undefined {
-  try {
-    checkAttachable(attachment, mode);
-    return undefined;
-  } catch (error) {
-    return messageOf(error);
-  }
+  return attachObstacle(attachment, mode);
 }
 
 /** Returns a problem if another node is copying, or was killed while copying. */

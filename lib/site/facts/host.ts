@@ -14,11 +14,11 @@ import { listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
-import { checkAttachable, strayMountTexts } from '../../host/storage/attaching';
+import { strayMountTexts } from '../../host/storage/attaching';
 import { type Attachment, attachmentState, keptNewerDirectories } from '../../host/storage/attachment';
 import { freeSpace } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
-import { attempt, messageOf } from '../../ocf/failure';
+import { attempt } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
 import { pendingRejection } from '../../services/actions/review-config';
 import { catalogue } from '../../services/catalogue';
@@ -31,6 +31,7 @@ import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { uncollectedFiles } from '../../xcat/records/listings';
 import { bootUnits } from '../local-services';
+import { attachObstacle } from './local-path';
 import type { Settings } from './settings';
 
 /** The agents that are not installed on this node. */
@@ -165,12 +166,7 @@ function filesIn(places: readonly string[]): string[] {
  */
 export function pathFacts({ attachments, attach }: Settings) {
   return attachments.map((attachment) => {
-    let obstacle: string | undefined;
-    try {
-      checkAttachable(attachment, attach);
-    } catch (error) {
-      obstacle = messageOf(error);
-    }
+    const obstacle = attachObstacle(attachment, attach);
     const { path } = attachment;
     const mounts = strayMountTexts(currentAttachments().find((one) => one.path === path) ?? attachment);
     const uncollected = uncollectedFiles(path);

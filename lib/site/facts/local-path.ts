@@ -1,6 +1,9 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
+import { checkAttachable } from '../../host/storage/attaching';
+import type { AttachMode, Attachment } from '../../host/storage/attachment';
 import { isNetworkMount, mountOf, pathBehindLinks, readMounts } from '../../host/storage/mounts';
+import { messageOf } from '../../ocf/failure';
 
 /** A path of this node that is not attached. */
 export interface LocalPath {
@@ -24,4 +27,14 @@ export function localPath(path: string): LocalPath {
   const stats = statSync(path);
   const kind = stats.isDirectory() ? 'directory' : stats.isFile() ? 'file' : 'other';
   return { path, kind, real: realpathSync(path), mounts };
+}
+
+/** Why the shared data cannot be attached at a path, if it cannot. */
+export function attachObstacle(attachment: Attachment, mode: AttachMode): string | undefined {
+  try {
+    checkAttachable(attachment, mode);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
 }
