@@ -1,5 +1,5 @@
 import { readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
@@ -152,7 +152,10 @@ interface LastPass {
 export async function finishCopy(copy: Copy, io: CopyIo, { checksum, mayChange }: LastPass = {}): Promise<void> {
   const { from, to } = copy;
   await runOk('mkdir', ['-p', dirname(to)], { timeoutMs: smallMs });
-  if (isFile(from)) return copyFile(from, dirname(to), basename(to), io);
+  if (isFile(from)) {
+    await runOk('rsync', [...flagsBetween(from, dirname(to)), '--checksum', from, to], copyOptions(io));
+    return;
+  }
   if (!hasListing(to)) await preCopy([copy], io);
   io.progress(`copying what has changed in ${from}`);
   await refreshChanged(copy, { ...io, progress: (text) => io.progress(`copying ${from}: ${text}`) }, true);
@@ -210,12 +213,6 @@ async function verify(from: string, args: readonly string[], io: CopyIo): Promis
   io.progress(`verifying the copy of ${from}`);
   const different = await firstChange(['--dry-run', ...args], io);
   if (different) throw new Error(`the copy of ${from} differs (${different}): is something still writing to it?`);
-}
-
-/** Copies a single file to `directory`/`name`, preserving its attributes. @throws Failure `command-failed`. */
-export async function copyFile(from: string, directory: string, name: string, copying: CopyIo): Promise<void> {
-  const flags = flagsBetween(from, directory);
-  await runOk('rsync', [...flags, '--checksum', from, join(directory, name)], copyOptions(copying));
 }
 
 /**

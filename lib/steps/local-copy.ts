@@ -24,6 +24,11 @@ export function stagedCopy({ path, source }: Attachment): Copy {
   return { from: source, to: stagingPath(path) };
 }
 
+/** The copies of those paths that are not updated in place. */
+export function stagedCopies(attachments: readonly Attachment[]): Copy[] {
+  return attachments.filter((one) => !isUpdatedInPlace(one)).map(stagedCopy);
+}
+
 /**
  * Returns the directory that keeps the replaced files of a separate file system. It is the same for a resumed run, and differs between data
  * sets.

@@ -33,7 +33,7 @@ import {
   formerPath,
   isUpdatedInPlace,
   replacedFilesDirectory,
-  stagedCopy,
+  stagedCopies,
   stagingPath,
   swapIntoPlace,
   untouchedMountWarnings,
@@ -76,10 +76,6 @@ async function sourcesOf({ directory, paths, storage }: Retirement): Promise<Att
   return found;
 }
 
-function toStage(sources: readonly Attachment[]): Attachment[] {
-  return sources.filter((one) => !isUpdatedInPlace(one));
-}
-
 const hasPaths = (context: Retirement) => context.paths.length > 0;
 
 export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement> = {
@@ -105,7 +101,7 @@ export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement>
   },
 
   async run(work) {
-    const copies = toStage(await sourcesOf(work.context)).map(stagedCopy);
+    const copies = stagedCopies(await sourcesOf(work.context));
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
     await requireNoWriters(
@@ -185,7 +181,7 @@ export const lastCopy: Step<LastCopyMemo, Retirement> = {
       throw new Error(`${listText(attached)} is still in use by ${processNamesText(processesUsing(attached))}`);
     await note({ listed: sources.flatMap(({ path, source }) => [path, source]) });
     for (const attachment of sources) await listLocal(attachment);
-    for (const copy of toStage(sources).map(stagedCopy)) {
+    for (const copy of stagedCopies(sources)) {
       await recordListing(copy.from, visibleTree(copy.from));
       await finishCopy(copy, work, { mayChange: true });
       await flushStorage(copy.to);

@@ -141,7 +141,7 @@ export async function backUpConfiguration(
   return kept;
 }
 
-/** Returns a new path on the shared directory for a copy of a service's configuration. */
+/** Returns a new path on the shared directory for files that are kept, such as a service's former configuration. */
 export function newKeptDirectory(directory: string, name: string): string {
   return join(recordsDirectory(directory), 'kept', `${name}-${new Date().toISOString().replace(/[:.]/g, '-')}`);
 }

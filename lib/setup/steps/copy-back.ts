@@ -14,6 +14,7 @@ import {
   formerPath,
   isUpdatedInPlace,
   replacedFilesDirectory,
+  stagedCopies,
   stagedCopy,
   stagingPath,
   swapIntoPlace,
@@ -43,8 +44,7 @@ export const preCopyBack: RemovalStep = {
     const switched = await switchedBy(context);
     const problems = await writerProblems(switchedPlaces(switched), switched);
     if (problems.length > 0) return StepPlan.impossible(...problems);
-    const staged = pathsToStage(context);
-    const size = await totalSize(staged.map(({ source }) => source));
+    const size = await totalSize(stagedCopies(context.attachments).map(({ from }) => from));
     const inPlace = context.attachments.filter((one) => isUpdatedInPlace(one)).map(({ path }) => path);
     const later =
       inPlace.length > 0
@@ -59,7 +59,7 @@ export const preCopyBack: RemovalStep = {
   async run(work) {
     const { context } = work;
     const { directory, claim, attachments } = context;
-    await preCopy(pathsToStage(context).map(stagedCopy), work);
+    await preCopy(stagedCopies(attachments), work);
     // The data may have grown since the plan, and the next step deletes the group.
     const shortage = await localSpaceProblem(attachments);
     if (shortage) throw new Error(shortage);
@@ -91,10 +91,6 @@ async function switchedBy({ attachments, manifest, database }: RemovalContext) {
   return { attachments: attachments.filter(({ path }) => manifest?.paths.includes(path)), units, database };
 }
 
-function pathsToStage({ attachments }: RemovalContext): Attachment[] {
-  return attachments.filter((attachment) => !isUpdatedInPlace(attachment));
-}
-
 /** Copies the data from the shared directory back to this node's disk. Neither the shared copy nor the old local data is deleted. */
 export const copyBack: RemovalStep = {
   id: 'bring-home',
@@ -115,28 +111,22 @@ export const copyBack: RemovalStep = {
       return { ...StepPlan.unneeded(why), warnings: [why] };
     }
     if (!takesData) return StepPlan.unneeded('it is copied back to the last active node');
-    const left = pathsLeft(context);
+    const copied = readCopyProgress(set, context.claim).paths;
+    const left = attachments.filter(({ path }) => !copied.includes(path));
     if (left.length === 0) return StepPlan.done('all data has been copied');
-    const room = await localSpaceProblem(attachments.filter(({ path }) => left.includes(path)));
+    const room = await localSpaceProblem(left);
     if (room) return StepPlan.impossible(room);
     const plan = StepPlan.todo(
-      ...attachments
-        .filter(({ path }) => left.includes(path))
-        .map(({ path, source }) => {
-          const now = isUpdatedInPlace({ path, source })
-            ? `replaced files are saved in ${join(path, replacedFilesDirectory(path, set))}`
-            : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${formerPath(path)}`;
-          return `rsync ${operands(source, path)} (${now})`;
-        }),
-      ...attachments.flatMap(({ path, source }) =>
-        left.includes(path) ? pseudoMountsBelow(source).map(leftOutText) : [],
-      ),
+      ...left.map(({ path, source }) => {
+        const now = isUpdatedInPlace({ path, source })
+          ? `replaced files are saved in ${join(path, replacedFilesDirectory(path, set))}`
+          : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${formerPath(path)}`;
+        return `rsync ${operands(source, path)} (${now})`;
+      }),
+      ...left.flatMap(({ source }) => pseudoMountsBelow(source).map(leftOutText)),
       `${directory} keeps its copy`,
     );
-    return {
-      ...plan,
-      warnings: attachments.flatMap((one) => (left.includes(one.path) ? untouchedMountWarnings(one) : [])),
-    };
+    return { ...plan, warnings: left.flatMap((one) => untouchedMountWarnings(one)) };
   },
 
   async run(work) {
@@ -176,8 +166,3 @@ export const copyBack: RemovalStep = {
     await reopenLogs([...copied.paths, ...copied.paths.map(formerPath)], Deadline.in(smallMs));
   },
 };
-
-function pathsLeft({ attachments, set, claim }: RemovalContext): string[] {
-  const { paths } = readCopyProgress(set, claim);
-  return attachments.map(({ path }) => path).filter((path) => !paths.includes(path));
-}

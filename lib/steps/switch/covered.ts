@@ -4,7 +4,7 @@ import { isOnCoveredSide, type Writer } from '../../host/programs/writers';
 import { type Attachment, asidePath, attachmentState } from '../../host/storage/attachment';
 import { withLocalTree } from '../../host/storage/local-tree';
 import { Deadline } from '../../ocf/deadline';
-import { recordsDirectory } from '../../xcat/layout';
+import { newKeptDirectory } from '../../services/data/directories';
 import { forgetListings, isListed } from '../../xcat/records/listings';
 import type { StepIo } from '../step';
 import { type Merge, mergeLateChanges } from './late-changes';
@@ -29,12 +29,7 @@ export function localChangesText(attachment: Attachment): Promise<string | undef
 /** Repeats those changes in the shared copy. */
 export async function mergeIntoShared(attachment: Attachment, directory: string, warn: Merge['warn']): Promise<void> {
   const { path, source } = attachment;
-  const keepIn = join(
-    recordsDirectory(directory),
-    'kept',
-    `shares-${new Date().toISOString().replace(/[:.]/g, '-')}`,
-    path,
-  );
+  const keepIn = join(newKeptDirectory(directory, 'shares'), path);
   if (!isListed(path)) return;
   await withLocalTree(attachment, (tree) => mergeLateChanges(path, tree, { path, target: source, keepIn, warn }));
   await reopenLogs([path], Deadline.in(15_000));
