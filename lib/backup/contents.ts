@@ -63,7 +63,8 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   const services = await sharedServiceDirectories(directory, deadline);
   const sorted = pathsByArchive(manifest, services, site);
   const { 'dns.tar': dns, 'shares.tar': shares, 'install.tar': install } = sorted;
-  const own = [...sorted['xcat.tar'], ...(await existing(directory, [roleState]))];
+  const hasRoleState = await existsOnStorage(directory, directory + roleState);
+  const own = [...sorted['xcat.tar'], ...(hasRoleState ? [roleState] : [])];
   const isSqlite = manifest.database === 'sqlite';
 
   await saveDatabase(saving);
@@ -109,11 +110,6 @@ async function readTables({ progress, warn, stop }: BackupJob): Promise<TableRow
     warn(`media and images are saved too, but no files outside the shared data: ${messageOf(error)}`);
     return {};
   }
-}
-
-async function existing(directory: string, paths: readonly string[]): Promise<string[]> {
-  const found = await Promise.all(paths.map((path) => existsOnStorage(directory, directory + path)));
-  return paths.filter((_path, at) => found[at]);
 }
 
 /** Writes one archive. Returns a description of what changed while it was being written, if anything did. */

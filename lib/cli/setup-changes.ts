@@ -1,14 +1,7 @@
 import { planOf } from '../backup/restore/plan';
 import { groupId } from '../cluster/configuration/model';
 import { type Remedy, remedyText } from '../cluster/remedy';
-import {
-  installMissingXcat,
-  installTitle,
-  installWords,
-  type PreparedSetup,
-  prepare,
-  takesEmptyXcat,
-} from '../setup/setup';
+import { installMissingXcat, installTitle, type PreparedSetup, prepare, takesEmptyXcat } from '../setup/setup';
 import type { SetupOptions } from '../site/options';
 import { Refusal, XcatMissing } from '../site/refusal';
 import { remountAdvice } from '../site/rules/mounts';
@@ -16,6 +9,7 @@ import { notJoined, outdatedText, staysStopped } from '../steps/membership';
 import { hasWork, performPlan } from '../steps/runner';
 import { type Preliminary, StepPlan } from '../steps/step';
 import { attachedSet } from '../xcat/attached';
+import { installCommand } from '../xcat/installation';
 import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
 import type { Change, Driver } from './driver';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
@@ -29,7 +23,7 @@ export async function performSetup(driver: Driver, options: SetupOptions): Promi
   const makePlan = () => driver.whilePlanning((waiting) => prepare(options, planOf, driver.session.log, waiting));
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
-    await driver.carryOut(installation(installWords(options.xcatInstall)));
+    await driver.carryOut(installation(installCommand(options.xcatInstall)));
     return options.dryRun ? undefined : makePlan();
   });
   if (!first) return;

@@ -79,19 +79,14 @@ export function setupCommand(): Command {
   addCheckCommand(program);
   addStatusCommand(program);
   const placed = addConfigFile(program);
+  // Adds the configuration file's name and line to each refusal of an option that was set there.
+  const withLocations = (error: unknown) => {
+    throw error instanceof Refusal ? new Refusal(error.problems.map(placed)) : error;
+  };
   return program.action(() => {
     const given = givenTexts(program);
-    return Driver.run(program.name(), given, (driver) => withConfigLocations(placed, () => setUp(driver, given)));
+    return Driver.run(program.name(), given, (driver) => setUp(driver, given).catch(withLocations));
   });
-}
-
-/** Runs `work`, and adds the configuration file's name and line to each refusal of an option that was set there. */
-async function withConfigLocations(placed: (problem: string) => string, work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    throw error instanceof Refusal ? new Refusal(error.problems.map(placed)) : error;
-  }
 }
 
 /** Returns the given options, completed with those that the pair already has. @throws Refusal. */

@@ -533,10 +533,8 @@ function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readon
 /** Whether the resource of --after cannot mount the directory, because the cluster has no fencing yet. */
 async function isStorageHeldBack(site: Site, { after }: SetupOptions, { cib }: Cluster): Promise<boolean> {
   if (after === undefined || !waitsForFencing(cib)) return false;
-  return (
-    valueIfKnown(await site.storage())?.ownFileSystem !== undefined ||
-    valueIfKnown(await site.storage())?.kind === 'absent'
-  );
+  const storage = valueIfKnown(await site.storage());
+  return storage?.ownFileSystem !== undefined || storage?.kind === 'absent';
 }
 
 /** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */

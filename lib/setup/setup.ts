@@ -20,8 +20,6 @@ import { preflight } from './preflight';
 import { optionsKey } from './read-options';
 import { retirementPlan } from './retire/plan';
 
-export { installCommand as installWords } from '../xcat/installation';
-
 /** Returns the steps of a run with these options, and the warnings that precede the set-up's own. A restore has other ones. */
 export type PlanOf = (options: SetupOptions) => {
   readonly steps: readonly Step[];

@@ -1,5 +1,5 @@
-import { createPropertySet, dropPropertySet, propertySetXml, readPropertySet } from '../../cluster/property-set';
-import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { createPropertySet, propertySetXml, readPropertySet } from '../../cluster/property-set';
+import { queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
 import type { DrbdHost, DrbdLayout } from './resource-file';
 
@@ -54,26 +54,18 @@ export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
  * Stores the record unless the cluster already has one. Returns the stored record, which may be another node's. @throws Failure
  * `cluster-refused`.
  */
-export async function claimDrbd(record: DrbdRecord, access: ClusterAccess = {}): Promise<DrbdRecord> {
+export async function claimDrbd(record: DrbdRecord): Promise<DrbdRecord> {
   // This is race-free: all nodes apply CIB changes in the same order, and --create fails if the id exists.
-  const refusal = await createPropertySet(drbdRecordId, drbdRecordValues(record), access).catch(
-    (error: unknown) => error,
-  );
-  const stored = readDrbdRecord(await queryCib(access));
+  const refusal = await createPropertySet(drbdRecordId, drbdRecordValues(record)).catch((error: unknown) => error);
+  const stored = readDrbdRecord(await queryCib());
   if (!stored) throw refusal instanceof Error ? refusal : new Error(`the cluster does not show ${drbdRecordId}`);
   return stored;
 }
 
 /** @throws Failure `cluster-refused`. */
-export async function updateDrbdRecord(record: DrbdRecord, access: ClusterAccess = {}): Promise<void> {
-  await runToolOk('cibadmin', ['--modify', '--xml-pipe'], access, {
-    input: propertySetXml(drbdRecordId, drbdRecordValues(record)),
-  });
-}
-
-/** Deletes the record if it belongs to this data set. @throws Failure `cluster-down`, `cluster-refused`. */
-export async function dropDrbdRecord(set: string, access: ClusterAccess = {}): Promise<void> {
-  await dropPropertySet(drbdRecordId, set, access);
+export async function updateDrbdRecord(record: DrbdRecord): Promise<void> {
+  const input = propertySetXml(drbdRecordId, drbdRecordValues(record));
+  await runToolOk('cibadmin', ['--modify', '--xml-pipe'], {}, { input });
 }
 
 /** Reads NODE=ADDRESS. */

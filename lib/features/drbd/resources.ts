@@ -9,7 +9,7 @@ import {
 } from '../../cluster/configuration/model';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
 import { clusterState } from '../../pacemaker/crm-mon';
 import { drbdResource } from './resource-file';
@@ -75,22 +75,22 @@ export function drbdObjects(cib: Cib): XmlElement[] {
 }
 
 /** Stops DRBD and its file system on all nodes, then deletes them in one atomic step. @throws Failure `cluster-wait`, `cluster-refused`. */
-export async function unregisterDrbd(stopBy: Deadline, access: ClusterAccess = {}): Promise<void> {
-  if (drbdObjects(await queryCib(access)).length === 0) return;
+export async function unregisterDrbd(stopBy: Deadline): Promise<void> {
+  if (drbdObjects(await queryCib()).length === 0) return;
   const stop = ['--resource', drbdCloneId, '--meta', '--set-parameter', 'target-role', '--parameter-value', 'Stopped'];
-  await runToolOk('crm_resource', stop, access);
+  await runToolOk('crm_resource', stop, {});
   const isStopped = async (): Promise<boolean> =>
-    (await clusterState([], access)).resources.every(
+    (await clusterState()).resources.every(
       ({ id, nodes }) => nodes.length === 0 || ![drbdId, filesystemId].includes(id.replace(/:\d+$/, '')),
     );
   if (!(await waitUntil(isStopped, stopBy, 1000)))
     throw new Failure('cluster-wait', `stopping ${drbdCloneId}: not in time`);
-  const cib = await queryCib(access);
-  const patch = await draftPatch(cib.text, access, async (draft) => {
+  const cib = await queryCib();
+  const patch = await draftPatch(cib.text, {}, async (draft) => {
     for (const { name, attributes } of drbdObjects(cib)) {
       await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
     }
   });
   backUpCib(cib.text, backupDirectory);
-  await applyPatch(patch, access);
+  await applyPatch(patch, {});
 }

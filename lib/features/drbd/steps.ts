@@ -1,6 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountArguments, mountCommand } from '../../cluster/configuration/storage';
+import { dropPropertySet } from '../../cluster/property-set';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { runOk } from '../../host/programs/run';
@@ -37,7 +38,7 @@ import {
   isMounted,
   nodesOf,
 } from './preflight';
-import { claimDrbd, dropDrbdRecord, readDrbdRecord, updateDrbdRecord } from './record';
+import { claimDrbd, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
 import {
   type DrbdHost,
   drbdResource,
@@ -134,7 +135,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     if (isOurs) await takeDown();
     if (blankDisk !== undefined && (await hasOwnMetadata(blankDisk, set))) await eraseMetadata(blankDisk, minor, major);
     if (isOurs && (blankDisk !== undefined || part === 'first')) removeFile(resourceFile);
-    if (part === 'first') await dropDrbdRecord(set);
+    if (part === 'first') await dropPropertySet(drbdRecordId, set);
   },
 };
 
@@ -340,7 +341,7 @@ export const removeDrbd: RemovalStep = {
       progress(`stopping ${drbdCloneId}`);
       await unregisterDrbd(Deadline.in(stopMs));
     }
-    await dropDrbdRecord(set);
+    await dropPropertySet(drbdRecordId, set);
     await unmount(journal.pastMemo<DrbdMemo>('drbd')?.minor ?? 0, directory);
     await takeDown();
     removeFile(resourceFile);
