@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
 import { bytesText } from '../host/storage/directory';
+import { groupedBy } from '../xcat/references/change';
 import type { LeftOut } from './format';
 
 /** Returns `PATH: REASON, SIZE` for each item that was left out. The files of an image are grouped under their directory. */
 export function leftOutTexts(leftOut: readonly LeftOut[]): string[] {
-  const groups = new Map<string, LeftOut[]>();
-  for (const one of leftOut) {
-    const key = one.reason.startsWith('image ') ? `${dirname(one.path)}: ${one.reason}` : `${one.path}: ${one.reason}`;
-    groups.set(key, [...(groups.get(key) ?? []), one]);
-  }
+  const groups = groupedBy(
+    leftOut,
+    ({ path, reason }) => `${reason.startsWith('image ') ? dirname(path) : path}: ${reason}`,
+  );
   return [...groups].map(([text, group]) =>
     group.some(({ bytes }) => bytes === undefined) ? text : `${text}, ${bytesText(totalBytes(group))}`,
   );

@@ -1,6 +1,7 @@
 import { durationMs } from '../../ocf/duration';
 import { type Cib, descendants, findResource } from '../../pacemaker/cib';
 import { type ClusterAction, monitorOfAttribute } from '../../pacemaker/deferred-degraded';
+import { nodeStates } from './history';
 
 /** A monitor that reports a resource as degraded on a node. */
 export interface DegradedResult {
@@ -11,9 +12,7 @@ export interface DegradedResult {
 
 /** Returns the degraded results that monitors have published in node attributes, because a monitor's first result must not be 190. */
 export function deferredResults(cib: Cib): DegradedResult[] {
-  const { configuration } = cib;
-  const nodes = configuration.parent ? descendants(configuration.parent, 'node_state') : [];
-  return nodes.flatMap((state) =>
+  return nodeStates(cib).flatMap((state) =>
     descendants(state, 'nvpair').flatMap(({ attributes: { name = '', value: reason } }) => {
       const monitor = monitorOfAttribute(name);
       return monitor && reason && !isReplaced(monitor, cib)

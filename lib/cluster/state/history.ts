@@ -42,7 +42,7 @@ function allOperations(cib: Cib): OperationRecord[] {
 }
 
 /** Returns the node_state elements of the status section, which is a sibling of the configuration. */
-function nodeStates({ configuration }: Cib): XmlElement[] {
+export function nodeStates({ configuration }: Cib): XmlElement[] {
   return configuration.parent ? descendants(configuration.parent, 'node_state') : [];
 }
 

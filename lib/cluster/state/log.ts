@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../host/programs/run';
+import { attempt } from '../../ocf/failure';
 import { type Cib, listedNodes } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
 
@@ -79,21 +80,17 @@ const relevantLines = [
 
 /** Reads the log: the present file and the one before it, which may be compressed. Empty where there is none. Never throws. */
 export async function clusterLog(cib: Cib, now: Date): Promise<ClusterLog> {
-  const files = latestFiles();
+  const files = attempt(latestFiles) ?? [];
   if (files.length === 0) return emptyLog;
   const { stdout } = await run('zgrep', ['-h', '-a', '-E', relevantLines, ...files], { timeoutMs: 10_000 });
   return parseLog(stdout, nodeNames(cib), now);
 }
 
 function latestFiles(): string[] {
-  try {
-    const files = readdirSync(directory).filter((name) => /^pacemaker\.log([-.]\d+)?(\.gz)?$/.test(name));
-    const aged = files.map((name) => join(directory, name)).map((path) => ({ path, at: statSync(path).mtimeMs }));
-    const newestFirst = aged.sort((one, other) => other.at - one.at).map(({ path }) => path);
-    return newestFirst.slice(0, 2).reverse();
-  } catch {
-    return [];
-  }
+  const files = readdirSync(directory).filter((name) => /^pacemaker\.log([-.]\d+)?(\.gz)?$/.test(name));
+  const aged = files.map((name) => join(directory, name)).map((path) => ({ path, at: statSync(path).mtimeMs }));
+  const newestFirst = aged.sort((one, other) => other.at - one.at).map(({ path }) => path);
+  return newestFirst.slice(0, 2).reverse();
 }
 
 /** The nodes' names by the numbers that the CIB has for them. */

@@ -2,11 +2,11 @@ import { agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { vip } from '../../cluster/configuration/resources';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
-import { sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { Deadline } from '../../ocf/deadline';
 import { savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
+import { replacementsAmong } from '../../services/data/peer-addresses';
 import { listText } from '../../site/finding';
 import { outdatedText } from '../../steps/membership';
 import { readdressRunning } from '../../steps/readdress';
@@ -16,7 +16,6 @@ import { attachedSet } from '../../xcat/attached';
 import { make, type Row, readSite, readTable } from '../../xcat/client';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { missingNetworks } from '../../xcat/references/extra-networks';
-import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { recordedExtraVips } from './preflight';
 import { extraVipDefinition, extraVipParameters } from './resources';
 
@@ -96,7 +95,8 @@ export const extraVips: Step<Memo> = {
     for (const name of networks.filter((one) => rows.some(({ netname }) => netname === one)))
       await make(['rmdef', '-t', 'network', '-o', name], Deadline.in(limitMs));
     const stopped = addresses.filter(({ ip }) => !before.some((one) => one.ip === ip));
-    await readdressRunning(await readSite(Deadline.in(limitMs)), ownAddressesFor(stopped, held), warn);
+    const own = held.map(({ ip }) => ip);
+    await readdressRunning(await readSite(Deadline.in(limitMs)), replacementsAmong(stopped, own), warn);
   },
 };
 
@@ -141,16 +141,6 @@ async function networksToAdd({ extraVips: all }: SetupContext, deadline: Deadlin
 function definitionCommand({ netname = '', ...attributes }: Row): string[] {
   const assignments = Object.entries(attributes).map(([name, value]) => `${name}=${value}`);
   return ['mkdef', '-t', 'network', '-o', netname, ...assignments];
-}
-
-/** For each of the addresses, the first one of this host in its network. */
-function ownAddressesFor(addresses: readonly HeldAddress[], held: readonly HeldAddress[]): ServerReplacements {
-  return new Map(
-    addresses.flatMap(({ ip, prefix }) => {
-      const own = held.find((other) => sameNetwork(other.ip, ip, prefix));
-      return own ? [[ip, own.ip]] : [];
-    }),
-  );
 }
 
 /** The resources of the further virtual addresses that are started on this node. */

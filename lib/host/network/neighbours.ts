@@ -1,4 +1,5 @@
 import type { Deadline } from '../../ocf/deadline';
+import { succeeds } from '../../ocf/failure';
 import { type CommandResult, run } from '../programs/run';
 import { startInBackground } from '../programs/self';
 import { type HeldAddress, isHeldAndUp } from './addresses';
@@ -71,10 +72,7 @@ export async function anyAnswersPing(addresses: readonly string[]): Promise<bool
     const { code, missing } = await run('ping', ['-n', '-c', '1', '-w', '1', ip], { timeoutMs: 2000 });
     if (code !== 0 && !missing) throw new Error(`${ip} does not answer`);
   });
-  return Promise.any(pings).then(
-    () => true,
-    () => false,
-  );
+  return succeeds(Promise.any(pings));
 }
 
 function limits(deadline: Deadline): { deadline: Deadline; timeoutMs: number } {

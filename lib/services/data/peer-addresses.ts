@@ -1,7 +1,7 @@
 import { childOf } from '../../host/files/config-statements';
 import { encodeLossless } from '../../host/files/lossless-text';
 import { heldAddresses } from '../../host/network/addresses';
-import { sameNetwork } from '../../host/network/ip-address';
+import { type Network, sameNetwork } from '../../host/network/ip-address';
 import { sharedStorage } from '../../host/storage/storage';
 import type { ActionContext } from '../../ocf/agent';
 import { corosyncNodes } from '../../pacemaker/corosync';
@@ -40,16 +40,23 @@ export async function formerHostsFor(master: string, { directory, deadline }: Ro
   const records = await Promise.all(nodes.map((node) => nodeRecordFile(directory, node).read(deadline)));
   const all = (await heldAddresses(deadline)).map(({ ip }) => ip);
   const others = records.flatMap((record) => record?.addresses ?? []).filter(({ ip }) => !all.includes(ip));
-  const replacedBy = (candidates: readonly string[]): ServerReplacements =>
-    new Map(
-      others.flatMap(({ ip, prefix }) => {
-        const here = candidates.find((candidate) => sameNetwork(candidate, ip, prefix));
-        return here === undefined ? [] : [[ip, here]];
-      }),
-    );
+
   const virtual = [master, ...virtualAddressesHere().map(({ ip }) => ip)];
   const own = all.filter((ip) => !virtual.includes(ip));
-  return { servers: replacedBy([master, ...all]), listeners: replacedBy([...own, ...virtual]) };
+  return {
+    servers: replacementsAmong(others, [master, ...all]),
+    listeners: replacementsAmong(others, [...own, ...virtual]),
+  };
+}
+
+/** Replaces each of the addresses by the first candidate in its network, if there is one. */
+export function replacementsAmong(addresses: readonly Network[], candidates: readonly string[]): ServerReplacements {
+  return new Map(
+    addresses.flatMap(({ ip, prefix }) => {
+      const here = candidates.find((candidate) => sameNetwork(candidate, ip, prefix));
+      return here === undefined ? [] : [[ip, here]];
+    }),
+  );
 }
 
 /**
