@@ -93,7 +93,7 @@ export class ProgressReporter implements Reporter {
   /** Writes a permanent line. */
   line(text: string): void {
     if (this.terminal.interactive) this.terminal.write(eraseLine);
-    this.terminal.write(`${this.clock()} ${text}\n`);
+    this.terminal.write(`${clockSince(this.started)} ${text}\n`);
     this.log(text.replace(/\x1b\[\d+m/g, ''));
     if (this.timer) this.redraw();
   }
@@ -111,13 +111,9 @@ export class ProgressReporter implements Reporter {
   private redraw(): void {
     if (!this.terminal.interactive) return;
     const width = this.terminal.columns - 1;
-    const whole = `${this.clock()} ${this.title}${this.text ? `: ${this.text}` : ''} ...`;
-    const short = `${this.clock()} ${String(this.number).padStart(2)}: ${this.text} ...`;
+    const whole = `${clockSince(this.started)} ${this.title}${this.text ? `: ${this.text}` : ''} ...`;
+    const short = `${clockSince(this.started)} ${String(this.number).padStart(2)}: ${this.text} ...`;
     this.terminal.write(`${eraseLine}${(whole.length <= width || this.text === '' ? whole : short).slice(0, width)}`);
-  }
-
-  private clock(): string {
-    return clockSince(this.started);
   }
 }
 

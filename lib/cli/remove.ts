@@ -12,7 +12,7 @@ import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
 import { addSubcommand } from './command';
 import { type Change, Driver } from './driver';
 import { removalAsJson, removalPlanAsJson } from './json';
-import { describePlan, planLines, planQuestion } from './plan';
+import { describePlan, type PlanLine, planLines, planQuestion } from './plan';
 
 /** Adds `xcatha-setup rollback` and `xcatha-setup remove`. */
 export function addRemoveCommands(program: Command): void {
@@ -46,21 +46,20 @@ async function remove(driver: Driver, { dryRun, withoutStorage }: Options): Prom
   else await driver.carryOut(noChange(`${unfinished ? 'done' : 'nothing to do'}: this node is not set up\n`));
 }
 
-/** The JSON output of a rollback is that of a removal without steps. */
-const resultWithoutSteps: Change['result'] = {
-  ids: [],
-  asJson: (reporter, error) => removalAsJson(null, reporter, error),
-};
+/** The JSON output of a removal or a retirement. That of a rollback has no node and no steps, and lists what it `takesBack`. */
+export function removalJson(
+  node: string | null,
+  lines: readonly PlanLine[],
+  takesBack?: readonly string[],
+): Pick<Change, 'planAsJson' | 'result'> {
+  return {
+    planAsJson: (warnings) => removalPlanAsJson(node, lines, takesBack, warnings),
+    result: { ids: lines.map(({ id }) => id), asJson: (reporter, error) => removalAsJson(node, reporter, error) },
+  };
+}
 
 function noChange(text: string): Change {
-  return {
-    name: 'the removal',
-    plan: text,
-    nothingToDo: text,
-    run: async () => {},
-    planAsJson: () => removalPlanAsJson(null, []),
-    result: resultWithoutSteps,
-  };
+  return { name: 'the removal', plan: text, nothingToDo: text, run: async () => {}, ...removalJson(null, []) };
 }
 
 function rollback(steps: readonly string[]): Change {
@@ -71,8 +70,7 @@ function rollback(steps: readonly string[]): Change {
     question: 'Roll it back?',
     run: (reporter) => rollBack(planOf, reporter),
     closing: 'the interrupted run has been rolled back',
-    planAsJson: (warnings) => removalPlanAsJson(null, [], steps, warnings),
-    result: resultWithoutSteps,
+    ...removalJson(null, [], steps),
   };
 }
 
@@ -96,7 +94,6 @@ async function removal(context: RemovalContext): Promise<Change> {
     opening: `removing the set-up from ${node}`,
     run: (reporter, stop) => performRemoval(checked, context, reporter, stop),
     closing: `done; if the other node is still set up, run ${command} there too`,
-    planAsJson: (warnings) => removalPlanAsJson(node, lines, undefined, warnings),
-    result: { ids: lines.map(({ id }) => id), asJson: (reporter, error) => removalAsJson(node, reporter, error) },
+    ...removalJson(node, lines),
   };
 }

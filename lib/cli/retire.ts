@@ -11,8 +11,8 @@ import { withEffect } from './callers';
 import { addSubcommand } from './command';
 import { configuredValues } from './config-file';
 import { Driver } from './driver';
-import { removalAsJson, removalPlanAsJson } from './json';
 import { describePlan, planLines, planQuestion } from './plan';
+import { removalJson } from './remove';
 
 const help = `
 Examples:
@@ -54,8 +54,7 @@ async function retire(driver: Driver, options: Options, configFile: string | und
     nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has any of it\n`,
     run: async (reporter, stop) => isNeeded && performRetirement(prepared, reporter, stop),
     closing: closingText(context),
-    planAsJson: (warnings) => removalPlanAsJson(node, lines, undefined, warnings),
-    result: { ids: lines.map(({ id }) => id), asJson: (reporter, error) => removalAsJson(node, reporter, error) },
+    ...removalJson(node, lines),
   });
 }
 

@@ -28,14 +28,12 @@ export class Session {
     process.on('SIGHUP', () => this.hangup.abort());
     process.chdir('/');
     useSeparateProcessGroups();
-    this.stdout = {
-      ...standardTerminal(process.stdout, process.env),
-      write: (text) => this.output.add(1, maskKeys(text)),
-    };
-    this.stderr = {
-      ...standardTerminal(process.stderr, process.env),
-      write: (text) => this.output.add(2, maskKeys(text)),
-    };
+    const queued = (stream: NodeJS.WriteStream, descriptor: number): Terminal => ({
+      ...standardTerminal(stream, process.env),
+      write: (text) => this.output.add(descriptor, maskKeys(text)),
+    });
+    this.stdout = queued(process.stdout, 1);
+    this.stderr = queued(process.stderr, 2);
     this.syslog = openSyslog(program);
   }
 
