@@ -115,6 +115,17 @@ export function onlyOnNode(node: string, command: string): Command {
   return guarded(isNodeTest(node), command, `this is for ${node}`);
 }
 
+export const isActiveTest = 'xcatha-failover --is-active';
+
+export function onlyWhileActive(command: string): Command {
+  return guarded(isActiveTest, command, 'this is for the active node');
+}
+
+/** For a command that treats `node` as gone. It also refuses if the cluster does not answer. */
+export function onlyWithout(node: string, command: string): Command {
+  return guarded(`crm_node --partition | grep -qvE ${shellWord(`(^| )${node}( |$)`)}`, command, `${node} may be back`);
+}
+
 /** A remedy as one line, for JSON, logs and exit reasons, with its actions as commands of one shell. */
 export function remedyText(given: Remedy, shell: ClusterShell = localClusterShell()): string {
   return partsOf(given)

@@ -1,6 +1,8 @@
+import { type Command, guarded, isActiveTest, isNodeTest, remedy } from '../../cluster/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../site/fact';
 import { type Finding, listText, mergeFindings, ok, warning } from '../../site/finding';
+import type { OwnCopy } from './listing';
 import { writtenList } from './own-copy';
 import type { Pair } from './pair';
 
@@ -15,11 +17,26 @@ export function ownCopyFinding({ own, other, activeNode }: Pair): Finding {
         ...gaps,
       ];
     const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
-    const sources = count > files.length ? `--from0 --files-from=${writtenList} /` : files.map(shellWord).join(' ');
-    const command = `rsync -aR --no-implied-dirs --update --backup --remove-source-files ${sources} ${activeNode ?? 'ACTIVE-NODE'}:/`;
-    const advice = `the shared data does not have these writes; on ${node}, bring them over: ${command}; what remains is older than the shared file: compare the two`;
+    const command = transferCommand(node, activeNode ?? (node === own.node ? other : own).node, ownCopy);
+    const advice = remedy`the shared data does not have these writes; on ${node}, bring them over: ${command}; what remains is older than the shared file: compare the two`;
     return [warning(`written to the own copy of ${node}: ${names}`, advice), ...gaps];
   });
   if (findings.length === 0) throw new NotApplicable('no passive node has reported yet');
   return mergeFindings(...findings);
+}
+
+/**
+ * After a move, the same paths lead to the shared files, which must not be removed. So both ends test their role, and the private mount
+ * namespace keeps rsync on the own copy if this node takes over meanwhile. A shared file that is replaced stays, under a dated name.
+ */
+function transferCommand(from: string, to: string, { files, count }: OwnCopy): Command {
+  const areNamed = count === files.length && !/\p{Cc}/u.test(files.join());
+  const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${writtenList} /`;
+  const options =
+    '-acR --no-implied-dirs --ignore-missing-args --update --backup --suffix=.$(date +%s)~ --remove-source-files';
+  return guarded(
+    `${isNodeTest(from)} && ! ${isActiveTest}`,
+    `unshare --mount rsync ${options} --rsync-path='${isActiveTest} && rsync' ${sources} ${to}:/`,
+    `this is for ${from} while it is passive`,
+  );
 }
