@@ -161,5 +161,7 @@ async function saveZones(paths: readonly string[], saving: BackupJob): Promise<v
     await save('dns.tar', paths, saving);
     if ((await journals()) === before) return;
   }
-  warn('the DNS zones kept changing: if named does not load one after a restore, run makedns -n');
+  warn(
+    'the DNS zones kept changing: if named does not load one after a restore, makedns -n rebuilds them from the tables alone',
+  );
 }

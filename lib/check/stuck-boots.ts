@@ -1,4 +1,4 @@
-import { joinRemedies, type Remedy, remedy } from '../cluster/remedy';
+import { type Command, guarded, joinRemedies, type Remedy, remedy } from '../cluster/remedy';
 import { operations } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
 import { shortName } from '../host/names/hosts-file';
@@ -10,7 +10,7 @@ import { type Fact, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../si
 import type { Cluster } from '../site/facts/cluster';
 import { type Finding, mergeFindings, ok, warning } from '../site/finding';
 import { type Check, check, type SiteQuestions } from '../site/site';
-import { type StuckNode, stuckNodes } from '../xcat/boot-status';
+import { type StuckNode, shortStatuses, stuckNodes } from '../xcat/boot-status';
 import { type Row, type SiteTable, siteOf } from '../xcat/client';
 import { pastableRanges } from '../xcat/node-range';
 import { groupedBy } from '../xcat/references/change';
@@ -120,18 +120,21 @@ function stuckBootFindings({ nodes, backAt, isRecent }: StuckBoots): Finding[] {
   const stuck = nodes.filter(({ mayBeWorking }) => !mayBeWorking);
   const working = nodes.filter(({ mayBeWorking }) => mayBeWorking);
   const wait = isRecent ? `a boot takes minutes, so look again at ${localTime(backAt + bootSeconds)}, then ` : '';
-  const reset = remedy`${wait}reset them, unless nodestat shows sshd: ${commandsFor(stuck, 'rpower', 'boot')}`;
-  const look = remedy`they may still be working, so reset one (rpower NODE boot) only if its console shows no progress: ${commandsFor(working, 'nodestat')}`;
+  const reset = remedy`${wait}reset them, unless nodestat shows sshd: ${commandsFor(stuck, resetCommand)}`;
+  const look = remedy`they may still be working, so reset one (rpower NODE boot) only if its console shows no progress: ${commandsFor(working, (range) => ({ command: `nodestat ${range}` }))}`;
   return [
     ...(stuck.length > 0 ? [warning(evidence(stuck), reset)] : []),
     ...(working.length > 0 ? [{ severity: 'unknown', evidence: evidence(working), remedy: look } as const] : []),
   ];
 }
 
-function commandsFor(nodes: readonly StuckNode[], program: string, ...args: string[]): Remedy {
+/** A node that has advanced since may be running jobs. */
+function resetCommand(range: string): Command {
+  const isStuck = `! nodels ${range} nodelist.status | grep -qvE ': (${shortStatuses.join('|')})$'`;
+  return guarded(isStuck, `rpower ${range} boot`, 'some have advanced, see xcatha-setup status');
+}
+
+function commandsFor(nodes: readonly StuckNode[], commandFor: (range: string) => Command): Remedy {
   const ranges = pastableRanges(nodes.map(({ name }) => name));
-  return joinRemedies(
-    ranges.map((range) => ({ command: [program, shellWord(range), ...args].join(' ') })),
-    '; ',
-  );
+  return joinRemedies(ranges.map(shellWord).map(commandFor), '; ');
 }

@@ -74,10 +74,10 @@ async function failOver(driver: Driver, texts: OptionTexts): Promise<void> {
 
 function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const id = error instanceof Failure ? error.id : '';
-  return {
-    exitCode: hasBegun && !changedNothing.includes(id) ? exit.failed : exit.refused,
-    lines: [`${messageOf(error)}${id && ` [${id}]`}`],
-  };
+  const exitCode = hasBegun && !changedNothing.includes(id) ? exit.failed : exit.refused;
+  if (!(error instanceof Failure)) return { exitCode, lines: [messageOf(error)] };
+  // An indented last line may be a command.
+  return { exitCode, lines: [`${error.message}${/\n .*$/.test(error.message) ? '\n' : ' '}[${id}]`] };
 }
 
 function requireValid(texts: OptionTexts, options: Options): void {

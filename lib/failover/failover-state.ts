@@ -6,7 +6,7 @@ import { queryCib } from '../pacemaker/access';
 import { answersTo } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import type { Forecast } from '../site/facts/forecast';
-import { findingText, mergeFindings } from '../site/finding';
+import { findingMessage, mergeFindings } from '../site/finding';
 import { groupObstacles, successors, takeoverObstacles } from '../site/rules/takeover-obstacles';
 import { type DataFacts, startObstacles } from '../site/rules/unfinished-data';
 import { siteQuestions } from '../site/site';
@@ -65,18 +65,21 @@ export function destinations(
   const [obstacle] = found.data ? startObstacles(found, found.data) : groupObstacles(found);
   if (obstacle) {
     const id = groupObstacles(found)[0]?.id ?? 'group-stopped';
-    throw new Failure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingText(obstacle));
+    throw new Failure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingMessage(obstacle));
   }
   const obstaclesOf = (name: string) =>
     takeoverObstacles(found, forecast, name).filter((one) => !(force && one.isOverridable));
   if (direction === 'deactivate') {
     const { fit, why } = successors(found, node, obstaclesOf);
     if (fit.length > 0) return fit;
-    throw new Failure('no-other-node', `no other node can become the management node: ${findingText(why)}`);
+    throw new Failure('no-other-node', `no other node can become the management node: ${findingMessage(why)}`);
   }
   const why = obstaclesOf(node);
   if (why.length > 0)
-    throw new Failure('node-unfit', `${node} cannot become the management node: ${findingText(mergeFindings(...why))}`);
+    throw new Failure(
+      'node-unfit',
+      `${node} cannot become the management node: ${findingMessage(mergeFindings(...why))}`,
+    );
   // crm_resource refuses to move a group to its current node, even if the group is only partly started.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw alreadyThereFailure(node, situation.resources);

@@ -10,7 +10,7 @@ import { clusterAtRest, queryCib } from '../pacemaker/access';
 import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
 import { forecastMove } from '../site/facts/forecast';
-import { findingMessage } from '../site/finding';
+import { findingMessage, findingText } from '../site/finding';
 import { nodeFinding } from '../site/rules/takeover-obstacles';
 import { runStage } from '../steps/runner';
 import {
@@ -178,7 +178,7 @@ export function waitingText(situation: Situation): string {
 
 /** The nodes whose fencing holds up every move, with what to do about it. */
 function unfencedTexts({ nodes }: Situation): string[] {
-  return nodes.flatMap((node) => (node.unclean && nodeFinding(node.name, node)) || []).map(findingMessage);
+  return nodes.flatMap((node) => (node.unclean && nodeFinding(node.name, node)) || []).map((one) => findingText(one));
 }
 
 /** Explains why the group did not reach its target, with the exit reasons of the actions that have failed since `before`. */

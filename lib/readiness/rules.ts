@@ -1,3 +1,4 @@
+import { remedyLines } from '../cluster/remedy';
 import { isSamePort, portText } from '../host/network/sockets';
 import { isConsoleServer } from '../services/consoles';
 import { valueIfKnown, valueOrSkip } from '../site/fact';
@@ -166,8 +167,9 @@ function ownerFindings(facts: ReadinessFacts): Finding[] {
     { node: facts.exchanged.activeNode, accounts: owners.accounts },
     { node: clusterOrSkip(facts).node, accounts: valueOrSkip(facts.accounts) },
   ];
+  // As lines of text, which every release can read in a verdict.
   return accountDifferences(owners, nodes, settingsOrSkip(facts).directory).map(({ text, advice }) =>
-    warning(text, advice),
+    warning(text, [...remedyLines(advice), 'then run xcatha-setup again where you did'].join('\n')),
   );
 }
 

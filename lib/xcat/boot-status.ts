@@ -18,7 +18,7 @@ export interface StuckNode {
 }
 
 /** Statuses that end within minutes, and in which a reset interrupts only firmware or the initrd. */
-const shortStatuses = ['powering-on', 'netbooting'];
+export const shortStatuses = ['powering-on', 'netbooting'];
 /** Statuses in which an installer, a postscript or a firmware update may be running. */
 const longStatuses = ['installing', 'installed', 'booting', 'postbooting', 'discovering', 'configuring'];
 /** A node that had its status for this long when the outage began was already stuck. */

@@ -29,7 +29,9 @@ export function xcatInstallationProblems(sharedDirectory: string): string[] {
   if (isAttached || hasTables(configurationDirectory)) return [];
   // An attach was killed after it had moved the directory aside and before it created the link.
   if (!existsSync(configurationDirectory) && hasTables(asidePath(configurationDirectory))) return [];
-  return [`xCAT is installed but not configured (no tables in ${configurationDirectory}): run xcatconfig -i first`];
+  // xcatconfig -i would reset the site table of a configured xCAT.
+  const configure = `[ -e ${configurationDirectory}/site.sqlite ] || [ -e ${configurationDirectory}/cfgloc ] || xcatconfig -i`;
+  return [`xCAT is installed but not configured (no tables in ${configurationDirectory}): first run:\n  ${configure}`];
 }
 
 /** Whether a directory holds a configured xCAT: SQLite tables, or a cfgloc that names a database server. */

@@ -86,7 +86,7 @@ test('if the PDU fails too, nothing starts until an administrator confirms the p
   t.notMatch(waiting, /ready to fail over|run this command on/);
   t.match(await type(passive, 'xcatha-failover --activate --dry-run'), 'mn2 has failed and is not yet fenced');
   t.strictSame(site.holders(), []);
-  await type(passive, 'stonith_admin --confirm mn2');
+  await type(passive, /^ +(if .* stonith_admin --confirm mn2;.*)$/m.exec(waiting)?.[1] ?? 'false');
   await site.waitActive(passive.name);
   t.match((await site.lastMove(passive)).why, /^mn2 was confirmed to be off .*: the cluster had lost it$/);
 });

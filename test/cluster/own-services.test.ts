@@ -123,7 +123,10 @@ test('units are disabled however they were enabled, and a rollback restores each
 
 test('the second node needs the same uid, and no options', async (t) => {
   await mustSetUp(mn1, ...own);
-  t.match(await setUp(mn2), { code: 2, stderr: /\/var\/spool\/jobd: user 450.*on mn2: usermod -u 450 jobd/ });
+  t.match(await setUp(mn2), {
+    code: 2,
+    stderr: /\/var\/spool\/jobd: user 450.*\n +on mn2:\n.* then usermod -u 450 jobd/,
+  });
   await mn2.run(['usermod', '-u', '450', 'jobd']);
   await mustSetUp(mn2);
   await site.waitActive();

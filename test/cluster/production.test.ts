@@ -84,7 +84,10 @@ test('a management node with 20,000 files and 10,000 nodes', async (t) => {
 
 test('with --device, the set-up is refused until the device is mounted', async (t) => {
   const refused = await node.exec(site.setupCommand);
-  t.match(refused, { code: 2, stderr: /nothing is mounted at \/srv\/xcat: .* mount -t ext4 -o loop \/shared\/disk/ });
+  t.match(refused, {
+    code: 2,
+    stderr: /nothing is mounted at \/srv\/xcat:\n.*\n.* mount -t ext4 -o loop \/shared\/disk/,
+  });
   await node.run(['mount', ...mount, site.directory]);
 });
 
@@ -101,7 +104,10 @@ test('a set-up that is killed during the copy resumes and makes an exact copy', 
   // Corrupt a copied file without changing its size or time.
   await node.run(['python3', '-', `${copying}/../d000/f001`], { input: damage });
   const done = await node.run([...site.setupCommand, '--checksum'], limit);
-  t.match(done, / are off until mn2 .*\n *before that, umount \/srv\/xcat here, and there mount -t ext4 /);
+  t.match(
+    done,
+    / are off until mn2 .*\n *before that, umount \/srv\/xcat here, and run there:\n.* then mount -t ext4 /,
+  );
   await node.run(['crm_resource', '--wait', '--timeout=60s'], limit);
   t.match(await node.exec(['xcatha-setup', 'status']), {
     code: 2,

@@ -48,7 +48,7 @@ export const mariadbProvision: Provision = {
     const { data } = serverPathsOf('mariadb');
     if (holdsData(newDefaultData) && !holdsData(data)) {
       return [
-        `MariaDB's data is in ${newDefaultData}, but xcatha shares ${data}: on both nodes, stop MariaDB, run mv -T ${newDefaultData} ${data}, and write [mysqld] and datadir=${data} into ${join(dirname(settingsFile()), 'zz-site.cnf')}`,
+        `MariaDB's data is in ${newDefaultData}, but xcatha shares ${data}: on both nodes, stop MariaDB, write [mysqld] and datadir=${data} into ${join(dirname(settingsFile()), 'zz-site.cnf')}, and run:\n  systemctl is-active mariadb || mv -T ${newDefaultData} ${data}`,
       ];
     }
     const address = settingsAreShared() ? undefined : configuredAddress();

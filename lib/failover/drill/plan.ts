@@ -15,7 +15,7 @@ import { roleServices } from '../../services/required/role-services';
 import { forecastMove } from '../../site/facts/forecast';
 import type { ServiceNode } from '../../site/facts/service-nodes';
 import { configuredSettings, type Settings } from '../../site/facts/settings';
-import { findingText, listText, mergeFindings } from '../../site/finding';
+import { findingMessage, listText, mergeFindings } from '../../site/finding';
 import type { Waiting } from '../../site/reporter';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';
 import { requireRoomForTakeover } from '../free-space';
@@ -73,10 +73,10 @@ export async function planDrill(
   const isReady = verdict !== undefined && (dryRun ? verdict.reasons.length === 0 : verdict.state === 'ready');
   if (!isReady && !force) {
     const causes = verdict?.reasons.length
-      ? [findingText(mergeFindings(...verdict.reasons))]
+      ? [findingMessage(mergeFindings(...verdict.reasons))]
       : (verdict?.remarks ?? []);
     const why = causes.length > 0 ? `: ${causes.join('; ')}` : '';
-    throw new Failure('standby-not-ready', `${readiness}${why}; nothing was moved`);
+    throw new Failure('standby-not-ready', `${readiness}${why}${why.includes('\n') ? '\n' : '; '}nothing was moved`);
   }
   const { node, cib, parameters, situation } = found;
   if (!force) await requireRoomForTakeover(found, parameters, deadline);

@@ -1,4 +1,7 @@
+import { guarded, remedy } from '../../cluster/remedy';
 import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
+import { shellWord } from '../../host/programs/shell-word';
+import { bootId } from '../../host/run-state';
 import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
 import { type Finding, problem } from '../../site/finding';
@@ -6,6 +9,7 @@ import type { ConfiguredResource } from './installation';
 import { superblockOffset } from './metadata';
 import { type DrbdRecord, drbdRecordId } from './record';
 import type { DrbdLayout } from './resource-file';
+import { drbdId } from './resources';
 
 // Whether this node may be set up with --drbd.
 
@@ -45,12 +49,18 @@ export function partProblem(record: DrbdRecord | undefined, candidate: Candidate
   if (begunSet !== undefined && begunSet !== set)
     return problem(`${first} began its set-up before this node did`, 'run xcatha-setup rollback here first');
   if (isRegistered || (first === node ? (ownSet ?? begunSet) === set : isReady)) return undefined;
-  const forget = `cibadmin --delete --xml-text '<cluster_property_set id="${drbdRecordId}"/>'`;
+  const stillHas = (name: string, value: string) =>
+    `[ "$(crm_attribute --query --quiet --name ${drbdRecordId}-${name})" = ${shellWord(value)} ]`;
+  const forget = guarded(
+    `${stillHas('set', set)} && ${stillHas('ready', `${isReady}`)} && ! crm_resource --list-raw | grep -q ^${drbdId}`,
+    `cibadmin --delete --xml-text '<cluster_property_set id="${drbdRecordId}"/>'`,
+    'the set-up has gone on since',
+  );
   return first === node
-    ? problem(`an earlier installation of ${node} began a set-up with --drbd`, `to start again, run ${forget}`)
+    ? problem(`an earlier installation of ${node} began a set-up with --drbd`, remedy`to start again, run ${forget}`)
     : problem(
         `xcatha-setup is running on ${first}, or was killed there`,
-        `let it finish there, or roll it back there; if that host is lost, run ${forget}`,
+        remedy`let it finish there, or roll it back there; if that host is lost, run ${forget}`,
       );
 }
 
@@ -127,10 +137,16 @@ export function signatureProblem(
   const all = [...new Set([...types, ...(hasMetadata ? ['drbd'] : [])])];
   if (all.length === 0) return undefined;
   const block = superblockOffset(bytes) / 4096;
-  const erase = types.length > 0 ? `wipefs --all ${given}` : `dd if=/dev/zero of=${given} bs=4k seek=${block} count=1`;
+  const disk = shellWord(given);
+  // On another host, or after a reboot, the name may be that of another disk. wipefs refuses a disk that is in use, and dd does not.
+  const isSame = `grep -qx ${bootId()} /proc/sys/kernel/random/boot_id`;
+  const wipe = `wipefs --all --backup ${disk}`;
+  const zero = `dd if=/dev/zero of=${disk} bs=4k seek=${block} count=1`;
+  const [test, erase] =
+    types.length > 0 ? [isSame, wipe] : [`${isSame} && [ -z "$(wipefs ${disk})" ]`, `${wipe} && ${zero}`];
   return problem(
     `--drbd ${given} is not blank: it has the signature of ${all.join(', ')}`,
-    `give another device; if you are sure that its data is not needed, erase it with ${erase}`,
+    remedy`give another device; if you are sure that its data is not needed, erase it with ${guarded(test, erase, 'this may be another disk')}`,
   );
 }
 

@@ -93,10 +93,10 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
         ? []
         : [`write ${resourceFile}: ${disk.path}, replicated between ${ends}, TCP port ${record.port}`]),
       ...(changesPeer ? [`have the active node enter ${node} in its ${resourceFile}, and adjust DRBD`] : []),
-      ...(isBlank ? [`drbdadm create-md ${drbdResource}, on the blank ${disk.real} (${bytesText(disk.bytes)})`] : []),
-      part === 'first' ? `drbdadm primary --force ${drbdResource}, unconnected` : `drbdadm adjust ${drbdResource}`,
+      ...(isBlank ? [`create DRBD's metadata on the blank ${disk.real} (${bytesText(disk.bytes)})`] : []),
+      part === 'first' ? 'make this copy the primary one, unconnected' : `drbdadm adjust ${drbdResource}`,
       ...(isBlank && part !== 'first' ? ['start the full synchronisation from the other node'] : []),
-      ...(needsFormat ? [mkfsWords(filesystem).join(' ')] : []),
+      ...(needsFormat ? [`format ${filesystem.device} as ${filesystem.type}`] : []),
       ...(part === 'member' ? [] : [mountCommand(filesystem, directory)]),
       ...(isRegistered ? [`crm_resource --cleanup --resource ${drbdId} --node ${node}`] : []),
     );
@@ -220,18 +220,13 @@ async function awaitPeer({ context, progress, stop }: DrbdWork): Promise<void> {
   }
 }
 
-/** Returns the mkfs command. It skips discarding blocks, which is slow through DRBD and useless before a full synchronisation. */
-function mkfsWords({ type, device }: FileSystemRequest): [string, ...string[]] {
-  const ofType = type === 'xfs' ? ['-f', '-K'] : ['-F', '-E', 'nodiscard'];
-  return [`mkfs.${type}`, '-q', ...ofType, '-L', label, device];
-}
-
 /** Creates the file system. It overwrites only one left by a killed attempt, recognized by its label. */
-async function makeFileSystem(filesystem: FileSystemRequest): Promise<void> {
-  const foreign = (await signaturesOn(filesystem.device)).find((signature) => signature.label !== label);
-  if (foreign) throw new Error(`${filesystem.device} has the signature of ${foreign.type}, which is not the set-up's`);
-  const [program, ...args] = mkfsWords(filesystem);
-  await runOk(program, args, { timeoutMs: diskMs });
+async function makeFileSystem({ type, device }: FileSystemRequest): Promise<void> {
+  const foreign = (await signaturesOn(device)).find((signature) => signature.label !== label);
+  if (foreign) throw new Error(`${device} has the signature of ${foreign.type}, which is not the set-up's`);
+  // Discarding blocks is slow through DRBD, and useless before a full synchronisation.
+  const ofType = type === 'xfs' ? ['-f', '-K'] : ['-F', '-E', 'nodiscard'];
+  await runOk(`mkfs.${type}`, ['-q', ...ofType, '-L', label, device], { timeoutMs: diskMs });
 }
 
 async function mount(filesystem: FileSystemRequest, directory: string): Promise<void> {
@@ -349,7 +344,7 @@ export const removeDrbd: RemovalStep = {
   },
 };
 
-const diskNotice = 'the DRBD disk keeps its copy of the data: erase it with wipefs --all once you no longer need that';
+const diskNotice = 'the DRBD disk keeps its copy of the data: erase it once you no longer need that';
 
 /** Returns the step "drbd" as a preliminary step. `earlier` is this node's journal, if it has one. @throws Refusal. */
 export async function preliminaryDrbdStep(

@@ -1,10 +1,12 @@
 import { shareddata } from '../../cluster/configuration/resources';
+import { remedy } from '../../cluster/remedy';
 import { run } from '../../host/programs/run';
 import { notAttached } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { attachObstacle, localPath } from '../../site/facts/local-path';
 import { accountDifferences, ownersCommand, parseOwners } from '../../site/facts/node-differences';
+import { findingMessage } from '../../site/finding';
 import type { SetupContext } from '../../steps/step';
 import { awaitWriters, foreignWriters, patienceMs } from '../../steps/switch/writers';
 import { attachedBy } from '../../xcat/attached';
@@ -67,12 +69,10 @@ async function ownerProblems(context: SetupContext): Promise<string[]> {
     const nodes = [...others, { node, accounts }].sort(
       (one, other) => Number(other.node === from) - Number(one.node === from),
     );
-    const differences = accountDifferences(owners, nodes, directory);
-    problems.push(
-      ...differences.map(
-        ({ text, advice }) => `${path}: ${text}: ${advice}; then run xcatha-setup again where you did`,
-      ),
-    );
+    for (const { text, advice } of accountDifferences(owners, nodes, directory)) {
+      const steps = remedy`${advice}; then run xcatha-setup again where you did`;
+      problems.push(findingMessage({ evidence: `${path}: ${text}`, remedy: steps }));
+    }
   }
   return problems;
 }

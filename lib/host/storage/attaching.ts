@@ -94,8 +94,7 @@ export function checkAttachable(attachment: Attachment, mode: AttachMode): void 
   }
   if (state === 'foreign') {
     const there = resolve(dirname(path), linkTarget(path) ?? '');
-    const mount = `rm ${path} && mkdir ${path} && mount --bind ${there} ${path}, and the same in /etc/fstab`;
-    const way = by === 'bind' ? `have a mount lead there instead: ${mount}` : 'put a directory in its place';
+    const way = `put a directory in its place${by === 'bind' ? ', with a bind mount of the target in /etc/fstab' : ''}`;
     throw new Failure('path-foreign', `${path} is a link to ${there}, which is not in this shared directory; ${way}`);
   }
 }

@@ -54,7 +54,7 @@ function outdated(file: string, { begins, expires }: Period, now: Date): Failure
   const minute = (date: Date) => `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
   const what =
     now > expires ? `expired on ${minute(expires)};` : `is not valid before ${minute(begins)}; check the clock, or`;
-  return new Failure('certificate-expired', `${file} ${what} renew it (xcatconfig -c): xCAT's commands fail`);
+  return new Failure('certificate-expired', `${file} ${what} renew it (see xcatha-setup check): xCAT's commands fail`);
 }
 
 /** The passive node repeats its readiness test well within this time, ms. */

@@ -53,7 +53,7 @@ export const formerNodes: Step = {
   async check({ departed, unlisted, directory }) {
     const ids = objectsOfFormerNodes(await queryCib(), departed).map(({ attributes }) => attributes.id);
     return StepPlan.todo(
-      ...unlisted.map((node) => `crm_node --force --remove ${node}`),
+      ...unlisted.map((node) => `remove ${node} from Pacemaker's nodes`),
       ...(ids.length > 0 ? [`delete from the cluster: ${ids.join(', ')}`] : []),
       ...departed.map((node) => `remove ${nodeRecordFile(directory, node).path}`),
     );

@@ -1,5 +1,7 @@
+import { guarded, joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { pruning } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
+import { shellWord } from '../../host/programs/shell-word';
 import { pseudoPathsIn } from '../../host/storage/submounts';
 import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
@@ -12,7 +14,7 @@ type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;
 /** A difference between the nodes that matters for the shared data, with the commands that fix it. */
 export interface Difference {
   readonly text: string;
-  readonly advice: string;
+  readonly advice: Remedy;
   /** For interfaces: the attribute that names them, such as site.dhcpinterfaces. */
   readonly source?: string;
 }
@@ -42,8 +44,8 @@ export function parseOwners(printed: string): FileOwners {
 
 /** Users and groups are handled alike, apart from the commands. */
 const kinds = [
-  { kind: 'users', change: 'usermod -u', add: 'useradd -M -u', test: '-uid', give: 'chown -h' },
-  { kind: 'groups', change: 'groupmod -g', add: 'groupadd -g', test: '-gid', give: 'chgrp -h' },
+  { kind: 'users', table: 'passwd', change: 'usermod -u', add: 'useradd -M -u', test: '-uid', give: 'chown -h' },
+  { kind: 'groups', table: 'group', change: 'groupmod -g', add: 'groupadd -g', test: '-gid', give: 'chgrp -h' },
 ] as const;
 
 /**
@@ -56,7 +58,7 @@ export function accountDifferences(
   nodes: readonly AccountsOfNode[],
   directory: string,
 ): Difference[] {
-  return kinds.flatMap(({ kind, change, add, test, give }) => {
+  return kinds.flatMap(({ kind, table, change, add, test, give }) => {
     const taken = new Set(nodes.flatMap(({ accounts }) => Object.values(accounts[kind])));
     return owners[kind].flatMap((number): Difference[] => {
       const nameOn = ({ accounts }: AccountsOfNode) =>
@@ -77,13 +79,16 @@ export function accountDifferences(
       taken.add(wanted);
       const commands = (isTaken ? nodes : wrong).map((one) => {
         const own = numberOn(one);
-        if (own === undefined) return `on ${one.node}: ${add} ${wanted} ${name}`;
-        const places = own === number ? `/ ${directory}` : '/';
-        const files = `find ${places} -xdev ${test} ${own} -exec ${give} ${name} {} +`;
-        return `on ${one.node}: ${change} ${wanted} ${name} && ${files}`;
+        const word = shellWord(name);
+        if (own === undefined) return remedy`on ${one.node}: ${{ command: `${add} ${wanted} ${word}` }}`;
+        const places = own === number ? `/ ${shellWord(directory)}` : '/';
+        const files = `find ${places} -xdev ${test} ${own} -exec ${give} ${word} {} +`;
+        // Elsewhere, or later, the files with the old id may be those of another account.
+        const hasOldId = `[ "$(getent ${table} ${word} | cut -d: -f3)" = ${own} ]`;
+        return remedy`on ${one.node}: ${guarded(hasOldId, `${change} ${wanted} ${word} && ${files}`, `${name} is not ${own} here`)}`;
       });
       const whose = `${kind.slice(0, -1)} ${number}, who owns files there, is ${name} on ${first?.node}`;
-      return [{ text: `${whose} and ${said.join(', ')}`, advice: commands.join('; ') }];
+      return [{ text: `${whose} and ${said.join(', ')}`, advice: joinRemedies(commands, '; ') }];
     });
   });
 }
@@ -166,7 +171,7 @@ function missingInterfaces(
   return {
     source: where,
     text: `${where} names ${lacking.map(({ name, node }) => `${name}, which has no address on ${node}`).join('; ')}`,
-    advice: `chdef -t site '${attribute}=${value}'`,
+    advice: { command: `chdef -t site ${shellWord(`${attribute}=${value}`)}` },
   };
 }
 

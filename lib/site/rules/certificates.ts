@@ -1,12 +1,15 @@
+import { onlyWhileActive, remedy } from '../../cluster/remedy';
 import type { CertificateFacts } from '../../xcat/certificates';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Finding, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, type Facts, settingsOrSkip } from '../site';
 
 const dayMs = 24 * 3600 * 1000;
+const renewal = onlyWhileActive(
+  'cp -aH /etc/xcat /root/.xcat "$(mktemp -d /root/xcat-before.XXXXXX)" && xcatconfig -c',
+);
 /** xcatconfig also rewrites a policy rule. Service nodes have copies of the certificates, and goconserver reads them when it starts. */
-const regenerate =
-  'xcatconfig -c on the active node (it replaces the CA and restarts xcatd), then xcatha-setup again, makeconservercf (with goconserver: systemctl restart goconserver), and updatenode SERVICENODES -k where there are service nodes';
+const regenerate = remedy`on the active node, save the present ones in /root, replace the CA and restart xcatd: ${renewal}; then run xcatha-setup again, makeconservercf (with goconserver: systemctl restart goconserver), and updatenode SERVICENODES -k where there are service nodes`;
 /** How many days before its expiry a certificate causes a warning. */
 const earlyDays = 30;
 
@@ -22,7 +25,7 @@ export const certificateChecks: readonly Check[] = [
         ? ok(all.map(({ file }) => file).join(', '))
         : problem(
             `not there: ${missing.join(' and ')}`,
-            `restore them from a backup, or regenerate them: ${regenerate}`,
+            remedy`restore them from a backup, or regenerate them: ${regenerate}`,
           ),
       ...(all.some(({ trusted }) => trusted === false) ? [authorityFinding(facts)] : []),
     );
@@ -32,13 +35,13 @@ export const certificateChecks: readonly Check[] = [
     const early = all.filter(({ begins }) => begins > facts.now);
     if (early.length > 0) {
       const days = early.map(({ file, begins }) => `${file} before ${begins.toISOString().slice(0, 10)}`);
-      return problem(`not valid: ${days.join(', ')}`, `correct the clock, or regenerate them: ${regenerate}`);
+      return problem(`not valid: ${days.join(', ')}`, remedy`correct the clock, or regenerate them: ${regenerate}`);
     }
     const left = (one: CertificateFacts) => (one.expires.getTime() - facts.now.getTime()) / dayMs;
     const soon = all.filter((one) => left(one) < earlyDays);
     const dayOf = (one: CertificateFacts) => `${one.file} on ${one.expires.toISOString().slice(0, 10)}`;
     if (soon.length === 0) return ok(all.map(dayOf).join(', '));
-    const advice = `regenerate them before xcatd refuses every request: ${regenerate}`;
+    const advice = remedy`regenerate them before xcatd refuses every request: ${regenerate}`;
     if (soon.some((one) => left(one) < 0)) return problem(`expired: ${soon.map(dayOf).join(', ')}`, advice);
     return warning(`expires: ${soon.map(dayOf).join(', ')}`, advice);
   }),
@@ -50,7 +53,7 @@ export const certificateChecks: readonly Check[] = [
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
     return {
       ...ok(`${server.names.join(', ')}, not ${short}, which xCAT's commands and service nodes accept`),
-      remedy: `only if another client rejects the name: run ${regenerate}`,
+      remedy: remedy`only if another client rejects the name: ${regenerate}`,
     };
   }),
 ];

@@ -1,5 +1,5 @@
 import { tuningProperties } from '../../cluster/configuration/model';
-import { remedy } from '../../cluster/remedy';
+import { onlyWithout, remedy } from '../../cluster/remedy';
 import { optInCluster, registeredParameters } from '../../cluster/state/group';
 import { startAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
@@ -193,6 +193,6 @@ export function unlistedNodes({ situation }: Pick<Cluster, 'situation'>, corosyn
 export function unlistedFinding(node: string): Finding {
   return problem(
     `${node} is no longer in corosync.conf, but Pacemaker would wait to fence it after a restart of the cluster`,
-    `run crm_node --force --remove ${node}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
+    remedy`run ${onlyWithout(node, `crm_node --force --remove ${node}`)}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
   );
 }

@@ -127,14 +127,12 @@ export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or perm
 });
 
 const bootFindings = {
-  configuration: warning(
-    `${selinuxConfig} makes SELinux enforcing at the next boot`,
-    `sed -i 's/^SELINUX=.*/SELINUX=permissive/' ${selinuxConfig}`,
-  ),
-  kernel: warning(
-    "the kernel's command line makes SELinux enforcing at the next boot",
-    'grubby --update-kernel=ALL --remove-args=enforcing',
-  ),
+  configuration: warning(`${selinuxConfig} makes SELinux enforcing at the next boot`, {
+    command: `sed -i 's/^SELINUX=.*/SELINUX=permissive/' ${selinuxConfig}`,
+  }),
+  kernel: warning("the kernel's command line makes SELinux enforcing at the next boot", {
+    command: 'grubby --update-kernel=ALL --remove-args=enforcing',
+  }),
 };
 
 /** xCAT has no SELinux policy, and the files on the shared directory have no labels that would let the services read them. */

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
+import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountCommand } from '../../cluster/configuration/storage';
-import { remedy } from '../../cluster/remedy';
+import { type Command, guarded, remedy } from '../../cluster/remedy';
 import type { PeerMount } from '../../cluster/state/storage';
 import { blockNumbers } from '../../host/storage/block-device';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
@@ -24,14 +25,14 @@ export function mountProblems(filesystem: FileSystemRequest, directory: string, 
   if (!mount) {
     const { device } = filesystem;
     const isMissing = device.startsWith('/') && !existsSync(device);
-    const command = mountCommand(filesystem, directory);
+    const command = mountByHand(filesystem, directory);
     problems.push(
       isMissing
         ? problem(
             `nothing is mounted at ${directory}, and this node has no ${device}`,
             'correct --device, or connect it',
           )
-        : problem(`nothing is mounted at ${directory}`, `for the set-up, and on one node at a time, ${command}`),
+        : problem(`nothing is mounted at ${directory}`, remedy`for the set-up, and on one node at a time, ${command}`),
     );
   } else if (!sameType(mount.type, filesystem.type)) {
     problems.push(
@@ -96,7 +97,13 @@ function deviceProblem(device: string, { source, mountPoint, device: mounted }: 
 /** How to move the mount before the set-up of the next node; undefined if both nodes may mount it at once. */
 export function remountAdvice(filesystem: FileSystemRequest, directory: string): string | undefined {
   if (isNfs(filesystem.type)) return undefined;
-  return `before that, umount ${directory} here, and there ${mountCommand(filesystem, directory)}`;
+  return `before that, umount ${directory} here, and run there:\n  ${mountByHand(filesystem, directory).command}`;
+}
+
+/** A second mount would corrupt the file system. */
+function mountByHand(filesystem: FileSystemRequest, directory: string): Command {
+  const isStopped = `! crm_resource --locate --resource ${filesystemId} 2>&1 | grep -q 'running on'`;
+  return guarded(isStopped, mountCommand(filesystem, directory), 'the cluster has mounted it');
 }
 
 /** For `mount -t nfs` the kernel reports nfs4. */

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { remedy } from '../../cluster/remedy';
+import { guarded, type Remedy, remedy } from '../../cluster/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolverObstacle } from '../facts/network-managers';
@@ -18,9 +18,10 @@ export const networkdCheck: Check = check(
     const findings = links.map(({ nic, keeps, dropIn, setting }) => {
       if (keeps) return ok(`${nic} has KeepConfiguration`);
       if (!isActive(facts)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
+      const command = `mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`;
       return warning(
         `${nic} has no KeepConfiguration, so a restart of systemd-networkd would restart the management node`,
-        `the next start of xcat-vip sets it; to set it now: mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`,
+        remedy`the next start of xcat-vip sets it; to set it now: ${{ command }}`,
       );
     });
     return mergeFindings(...findings);
@@ -42,9 +43,9 @@ export const resolverCheck: Check = check(
 );
 
 /** How to give each program that writes resolv.conf a first name server. */
-const keeperAdvice: Readonly<Record<string, (ip: string) => string>> = {
+const keeperAdvice: Readonly<Record<string, (ip: string) => Remedy>> = {
   NetworkManager: () =>
-    'replace the link with a file: cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf',
+    remedy`replace the link with a file: ${guarded('[ -L /etc/resolv.conf ]', 'cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf', 'it is no link')}`,
   resolvconf: (ip) =>
     `add "nameserver ${ip}" to /etc/resolvconf/resolv.conf.d/head (openresolv: name_servers=${ip} in /etc/resolvconf.conf) and run resolvconf -u`,
   netconfig: (ip) =>

@@ -1,4 +1,4 @@
-import { remedy } from '../../cluster/remedy';
+import { guarded, remedy } from '../../cluster/remedy';
 import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../../cluster/state/drbd';
 import { bans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/situation';
@@ -116,10 +116,12 @@ function judgeCopy(cluster: Cluster, replication: Replication, node: string): Fi
 }
 
 function suspendedFinding(resource: string, node: string, reason: string): Finding {
+  // The command also ends a wait for fencing, after which both copies could be written to.
+  const isByHand = `drbdadm status ${resource} | grep -qE 'suspended:user( |$)'`;
   const advice = reason.includes('fencing')
     ? "DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages (journalctl -g crm-fence-peer) and stonith_admin --history '*' --verbose"
     : reason === 'user'
-      ? `when the work is done, drbdadm resume-io ${resource}`
+      ? remedy`when the work is done, on ${node}: ${guarded(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`
       : 'restore the connection to a node with current data';
   return problem(`I/O on DRBD ${resource} is suspended on ${node} (${reason})`, advice);
 }

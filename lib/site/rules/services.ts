@@ -102,7 +102,7 @@ export function namedVariantFinding(units: readonly string[]): Finding | undefin
   if (units.length === 0) return undefined;
   return problem(
     `${listText(units)} is not supported: xCAT and the cluster run BIND as named.service, which needs the same port`,
-    `systemctl disable --now ${units.join(' ')}; if site.bindconf, binddir or bindzones point into the chroot, remove them and run makedns -n`,
+    `systemctl disable --now ${units.join(' ')}; if site.bindconf, binddir or bindzones point into the chroot, remove them and run makedns -n, which discards records added by hand`,
   );
 }
 

@@ -1,5 +1,5 @@
 import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
-import { remedy } from '../../cluster/remedy';
+import { onlyWithout, remedy } from '../../cluster/remedy';
 import { stoppedOnPurpose } from '../../cluster/state/group';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
 import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
@@ -175,16 +175,19 @@ function unmanagedFinding({ resources, nodes, maintenanceMode }: Situation): Fin
 
 /** Whether the state of a node keeps it from running resources. */
 export function nodeFinding(name: string, node: NodeStatus | undefined): Finding | undefined {
+  const confirm = remedy`${name} is certainly switched off: ${onlyWithout(name, `stonith_admin --confirm ${name}`)}`;
   if (node?.isUnseen) {
     return problem(
       `${name} has not joined the cluster, and is not known to be off`,
-      `start it, or the cluster fences it as soon as it has quorum; only if that fails, and ${name} is certainly switched off, stonith_admin --confirm ${name}`,
+      remedy`start it, or the cluster fences it as soon as it has quorum; only if that fails, and ${confirm}`,
     );
   }
   if (node?.unclean) {
-    const confirm = node.online ? '' : `, or, if ${name} is certainly switched off, stonith_admin --confirm ${name}`;
-    const advice = `no takeover before fencing succeeds: check the fencing devices (stonith_admin --history '*' --verbose)${confirm}`;
-    return problem(`${name} has failed and is not yet fenced`, advice);
+    const advice = `no takeover before fencing succeeds: check the fencing devices (stonith_admin --history '*' --verbose)`;
+    return problem(
+      `${name} has failed and is not yet fenced`,
+      node.online ? advice : remedy`${advice}, or, if ${confirm}`,
+    );
   }
   if (!node?.online) return warning(`${name} is not online`, 'bring it back; until then nothing can fail over to it');
   if (node.standby) return warning(`${name} is in standby`, remedy`when the work is done, ${{ unstandby: name }}`);

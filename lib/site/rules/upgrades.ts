@@ -1,5 +1,6 @@
+import { onlyWhileActive, remedy } from '../../cluster/remedy';
 import { NotApplicable, valueOrSkip } from '../fact';
-import { listText, ok, warning } from '../finding';
+import { listText, ok, sampleText, warning } from '../finding';
 import { type Check, check, requireActive, settingsOrSkip } from '../site';
 
 const reinstallCommands = {
@@ -18,11 +19,12 @@ export const upgradeChecks: readonly Check[] = [
     const { family, total, outdated } = valueOrSkip(facts.packagedFiles);
     if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
     const packages = [...new Set(outdated.map((file) => file.package))];
-    const shown = outdated.slice(0, shownFiles).map(({ path }) => path);
-    const more = outdated.length > shownFiles ? [`${outdated.length - shownFiles} more`] : [];
+    const paths = outdated.map(({ path }) => path);
+    const save = 'cp -aH /install/postscripts "$(mktemp -d /root/xcat-before.XXXXXX)"';
+    const reinstall = onlyWhileActive(`${save} && ${reinstallCommands[family]} ${packages.join(' ')}`);
     return warning(
-      `older than the installed ${listText(packages)}: ${listText([...shown, ...more])}`,
-      `save any that you have edited, then run on this node: ${reinstallCommands[family]} ${packages.join(' ')}; if you use discovery, also mknb ARCH`,
+      `older than the installed ${listText(packages)}: ${sampleText(paths, shownFiles)}`,
+      remedy`save any that you have edited outside /install/postscripts, then run on this node: ${reinstall}; if you use discovery, also mknb ARCH`,
     );
   }),
   check('upgrade-database', "MariaDB's system tables have the version of the server", (facts) => {
@@ -32,16 +34,17 @@ export const upgradeChecks: readonly Check[] = [
     if (!pending) return ok('mariadb-upgrade is not needed');
     return warning(
       `the server is MariaDB ${pending.server}, and its data is still that of ${pending.data}`,
-      `install ${pending.server} on the other node too, then run on this node: ${pending.command}`,
+      remedy`install ${pending.server} on the other node too, then run on this node: ${{ command: pending.command }}`,
     );
   }),
   check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (facts) => {
     const packages = valueOrSkip(facts.unattended);
     if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
     const entries = packages.map((name) => `"${name}";`).join(' ');
+    const command = `echo 'Unattended-Upgrade::Package-Blacklist { ${entries} };' >> /etc/apt/apt.conf.d/51xcatha`;
     return {
       ...ok(`unattended-upgrades may upgrade and restart ${listText(packages)}`),
-      remedy: `recommended on both nodes: echo 'Unattended-Upgrade::Package-Blacklist { ${entries} };' >> /etc/apt/apt.conf.d/51xcatha`,
+      remedy: remedy`recommended on both nodes: ${{ command }}`,
     };
   }),
 ];

@@ -64,7 +64,7 @@ test('with an expired certificate xcatd starts and runs, degraded and not up, un
   const { mn1, world, run } = await node(t);
   writeFileSync(`/shared${serverFile}`, expired);
   world.lsxcatd = { code: 255 };
-  const reason = /^\[certificate-expired\] \S+server-cred\.pem expired on 2021-01-01 .*xcatconfig -c/;
+  const reason = /^\[certificate-expired\] \S+server-cred\.pem expired on 2021-01-01 .*xcatha-setup check/;
   t.match(await run('monitor'), { code: 190, reason });
   t.match(await serviceFacts(), [{ name: 'xcatd', problem: /expired on 2021-01-01/ }]);
   await run('stop');

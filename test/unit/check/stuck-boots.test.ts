@@ -56,16 +56,19 @@ test('check and status name the stuck nodes with the command, and the exit code 
   t.match(check, {
     state: 'warning',
     evidence: /^3 nodes have not advanced since the outage that ended 2026-.* \(2 powering-on, 1 netbooting\)$/,
-    advice: /^reset them, unless nodestat shows sshd: rpower 'cn\[1-2\],cn4' boot$/,
+    advice: /^reset them, unless nodestat shows sshd: if .* then rpower 'cn\[1-2\],cn4' boot; else .*; fi$/,
   });
-  t.match(text, /\ncompute nodes +3 nodes have not advanced .*:\n +reset them.*:\n +rpower 'cn\[1-2\],cn4' boot\n$/);
+  t.match(
+    text,
+    /\ncompute nodes +3 nodes have not advanced .*:\n +reset them.*:\n +if .* then rpower 'cn\[1-2\],cn4' boot; else .*; fi\n$/,
+  );
   t.hasStrict(json, { toReset: ['cn1', 'cn2', 'cn4'], toInspect: [] });
   t.equal(code, 0);
 });
 
 test('just after the takeover, the advice is to wait first', async (t) => {
   const { check } = await shown([booting('cn1')], { minutes: 2 });
-  t.match(check.advice, /^a boot takes minutes, so look again at .*: rpower cn1 boot$/);
+  t.match(check.advice, /^a boot takes minutes, so look again at .* then rpower cn1 boot; else /);
 });
 
 test('the list is empty once the nodes have booted', async (t) => {
@@ -78,7 +81,10 @@ test('the list is empty once the nodes have booted', async (t) => {
 test('a node that is installing is not in the command that resets', async (t) => {
   t.match((await shown([booting('io1', 'installing')])).check, { state: 'unknown', advice: /: nodestat io1$/ });
   const { check, json } = await shown([booting('io1', 'installing'), booting('cn1')]);
-  t.match(check, { state: 'warning', advice: /rpower cn1 boot; they may still be working.*: nodestat io1$/ });
+  t.match(check, {
+    state: 'warning',
+    advice: /rpower cn1 boot; else .*; fi; they may still be working.*: nodestat io1$/,
+  });
   t.strictSame([json.toReset, json.toInspect], [['cn1'], ['io1']]);
 });
 
@@ -117,11 +123,11 @@ test('the passive node does not ask xCAT', async (t) => {
 
 test('10,000 scattered nodes take one query, and each command fits on a line of a terminal', async (t) => {
   const { check, json, queries } = await shown(Array.from({ length: 10_000 }, (_, at) => booting(`compute${2 * at}`)));
-  const commands = check.adviceLines.filter((line) => line.startsWith('  rpower '));
+  const commands = check.adviceLines.filter((line) => line.includes(' then rpower '));
   t.equal(queries, 1);
   t.ok(commands.every((line) => line.length < 4096));
   t.strictSame(
-    commands.flatMap((line) => line.trim().split(' ')[1].split(',')),
+    commands.flatMap((line) => / then rpower (\S+) boot;/.exec(line)[1].split(',')),
     json.toReset,
   );
 });

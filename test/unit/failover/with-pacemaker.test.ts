@@ -15,7 +15,7 @@ test('a move that waits for fencing names the node and suggests stonith_admin --
   const nodes = situation.nodes.map((node) => (node.name === 'mn2' ? { ...node, online: false, unclean: true } : node));
   t.match(
     waitingText({ ...situation, nodes }),
-    /^mn2 has failed and is not yet fenced: .*stonith_admin --confirm mn2$/,
+    /^mn2 has failed and is not yet fenced: .*stonith_admin --confirm mn2; else .*; fi$/,
   );
 });
 

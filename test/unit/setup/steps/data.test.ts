@@ -46,7 +46,7 @@ test('a joining node is refused at once if one of its paths cannot be attached',
   };
   t.match(await found('install'), {
     state: 'impossible',
-    problems: [/install is a link to .*elsewhere.*mount --bind/],
+    problems: [/install is a link to .*elsewhere.*bind mount/],
   });
   t.match(await found('own'), { state: 'done' });
 });

@@ -1,12 +1,19 @@
 import { test } from 'tap';
+import { remedyText } from '../../../../lib/cluster/remedy';
 import { parseAccountIds } from '../../../../lib/host/accounts';
 import {
-  accountDifferences,
-  interfaceDifferences,
+  accountDifferences as differentAccounts,
+  interfaceDifferences as differentInterfaces,
   namedInterfaces,
   ownersCommand,
   parseOwners,
 } from '../../../../lib/site/facts/node-differences';
+
+/** With the advice as text, and without the guards, which unit/printed-commands runs. */
+const withText = (found) =>
+  found.map((one) => ({ ...one, advice: remedyText(one.advice).replace(/if .*?; then (.*?); else .*?; fi/g, '$1') }));
+const accountDifferences = (...args) => withText(differentAccounts(...args));
+const interfaceDifferences = (...args) => withText(differentInterfaces(...args));
 
 const node = (name: string, users: Record<string, number>, groups: Record<string, number> = {}) => ({
   node: name,

@@ -13,7 +13,7 @@ test('the file system of --device must be mounted manually before the set-up', a
   t.same(ofMount(printed(mountProblems)(xfs, '/shared', mounted('xfs'))), []);
   t.same(ofMount(printed(mountProblems)(nfs, '/shared', mounted('nfs4'))), []);
   t.match(ofMount(printed(mountProblems)(xfs, '/shared', [])), [
-    /^nothing is mounted at \/shared: .* one node at a time, mount -t xfs -o noatime \/dev\/null \/shared$/,
+    /^nothing is mounted at \/shared: .* one node at a time, if .* then mount -t xfs -o noatime \/dev\/null \/shared; else /,
   ]);
   t.match(ofMount(printed(mountProblems)({ ...xfs, device: '/dev/no/such' }, '/shared', [])), [
     /, and this node has no \/dev\/no\/such: /,
@@ -30,5 +30,5 @@ test('a device that this node does not have is refused, although something is mo
 
 test('for a single-node file system, the advice is to unmount it before mounting it on the other node', async (t) => {
   t.equal(remountAdvice(nfs, '/shared'), undefined);
-  t.match(remountAdvice(xfs, '/shared'), /^before that, umount \/shared here, and there mount -t xfs /);
+  t.match(remountAdvice(xfs, '/shared'), /^before that, umount \/shared here, and run there:\n.* then mount -t xfs /);
 });
