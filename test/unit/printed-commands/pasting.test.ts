@@ -1,0 +1,85 @@
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, rmSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { Hosts } from './hosts';
+import { ownCopyLines, type Row, rows } from './table';
+
+function commandIn(lines: readonly string[]): string {
+  const commands = lines.filter((line) => line.startsWith(' '));
+  if (commands.length !== 1) throw new Error(`not one command on a line of its own: ${lines.join('\n')}`);
+  return commands[0];
+}
+
+/** Pastes the command, and checks that it has lost nothing, or has changed nothing at all. Returns the files after it. */
+function paste(t: Test, row: Row, hosts: Hosts, host: string, command: string, when: string) {
+  const before = hosts.files();
+  const { output } = hosts.paste(host, command);
+  const after = hosts.files();
+  t.notMatch(output, /not found|syntax error/i, `${when}: the shell can run it`);
+  if (when === 'once' || row.alsoActs?.some((one) => one === when)) {
+    const isLost = (name: string) => !Object.values(after).includes(before[name]);
+    const lost = Object.keys(before).filter((name) => name !== 'calls' && !row.erases?.includes(name) && isLost(name));
+    t.strictSame(lost, [], `${when}: nothing is lost`, { output });
+  } else {
+    t.strictSame(after, before, `${when}: nothing changes`, { output });
+  }
+  return after;
+}
+
+for (const [title, row] of Object.entries(rows)) {
+  test(`${title}: the command works once, and does no harm later or elsewhere`, async (t) => {
+    const command = commandIn(await row.print(t));
+    const prepared = () => {
+      const hosts = new Hosts(t);
+      row.prepare(hosts);
+      return hosts;
+    };
+    const hosts = prepared();
+    const files = paste(t, row, hosts, row.on, command, 'once');
+    for (const [name, expected] of Object.entries(row.effect)) {
+      if (expected instanceof RegExp) t.match(files[name], expected, name);
+      else t.equal(files[name], expected, name);
+    }
+    row.afterwards?.(hosts);
+    paste(t, row, hosts, row.on, command, 'twice');
+    paste(t, row, prepared(), row.on === 'mn1' ? 'mn2' : 'mn1', command, 'on the other host');
+    for (const [event, happen] of Object.entries({
+      'a move': (one: Hosts) => one.activate('mn2'),
+      ...row.outdatedBy,
+    })) {
+      const later = prepared();
+      happen(later);
+      paste(t, row, later, row.on, command, `after ${event}`);
+    }
+  });
+}
+
+test("the own copy's command says why it refuses, on either host after a move, and succeeds a second time", async (t) => {
+  const command = commandIn(ownCopyLines(['/install/a']));
+  const hosts = new Hosts(t);
+  hosts.write({ 'mn2/own/a': 'a' });
+  for (const time of ['first', 'second']) t.strictSame(hosts.paste('mn2', command), { status: 0, output: '' }, time);
+  hosts.activate('mn2');
+  const refusal = { status: 1, output: 'not done: this is for mn2 while it is passive\n' };
+  for (const host of ['mn1', 'mn2']) t.strictSame(hosts.paste(host, command), refusal, host);
+});
+
+test("a name with a line end is taken from the list, and does not break the own copy's command", async (t) => {
+  t.match(commandIn(ownCopyLines(['/install/a\nb'])), /^[^\n]* --files-from=[^\n]*$/);
+});
+
+const asRoot = ['/usr/bin/unshare', '--map-root-user', '--mount'];
+const skip = spawnSync(asRoot[0], [...asRoot.slice(1), 'true']).status !== 0 && 'this user cannot create namespaces';
+
+test("a takeover while the own copy's command runs does not remove a shared file", { skip }, async (t) => {
+  const hosts = new Hosts(t);
+  for (const name of ['mn1/install', 'mn2/install', 'bin/unshare']) rmSync(hosts.path(name));
+  mkdirSync(hosts.path('mn1/install'));
+  hosts.write({ 'mn2/install/a': 'own', 'shared/a': 'shared' });
+  // The other node has answered that it is active, and then the shared data covers this node's /install.
+  const cover = '/usr/bin/nsenter --mount=/proc/$SHELL_PID/ns/mnt /bin/mount --bind "$TOP/shared" "$TOP/mn2/install"';
+  hosts.standIn('xcatha-failover', `[ $HOST = mn1 ] && ${cover}`);
+  const command = `export SHELL_PID=$$; ${commandIn(ownCopyLines(['/install/a']))}; cat /install/a`;
+  t.strictSame(hosts.paste('mn2', command, asRoot), { status: 0, output: 'shared' });
+  t.hasStrict(hosts.files(), { 'shared/a': 'shared', 'mn1/install/a': 'own' });
+});
