@@ -4,6 +4,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { removeFile, replaceFile } from '../files/atomic-file';
 import { jsonValue, withFields } from '../files/json';
 import { namesIn, readLocalFile } from '../files/local-file';
+import { stallTimeoutMs } from '../standstill';
 import { run, runOk } from './run';
 import { ownDropIns } from './unit-definition';
 import { hasUnitFile } from './unit-files';
@@ -144,5 +145,5 @@ function dropInFile(unit: string): string {
 
 /** @throws Failure as runOk. */
 export async function reloadUnits(deadline: Deadline): Promise<void> {
-  await runOk('systemctl', ['daemon-reload'], { deadline, timeoutMs: 30_000 });
+  await runOk('systemctl', ['daemon-reload'], { deadline, timeoutMs: stallTimeoutMs() });
 }

@@ -4,9 +4,9 @@ import type { Readable } from 'node:stream';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
-import { patientAction } from '../standstill';
+import { endStandstill, patientAction } from '../standstill';
 import { errorLine } from './error-line';
-import { hasThreadIn, identify, killProcess } from './processes';
+import { identify, killProcess } from './processes';
 import { shellWord } from './shell-word';
 
 /** How a command ended. Output is complete unless it timed out; the final newline is taken off. */
@@ -123,10 +123,14 @@ export async function run(program: string, args: readonly string[], options: Run
   const isLate = async (by = deadline) =>
     (await raceTimeout(Promise.race([child, drained]), by?.limit(timeoutMs) ?? timeoutMs, 'late')) === 'late';
   let timedOut = await isLate();
-  // A start or a stop does not give up on a program that only lacks a processor.
-  const patience = patientAction() && (deadline ?? patientAction()?.deadline);
-  while (timedOut && patience && !patience.passed() && hasThreadIn(child.pid ?? 0, 'R'))
-    timedOut = await isLate(patience);
+  // A start or a stop does not give up on a program that the disk or the processor holds up.
+  const action = patientAction();
+  if (timedOut && action) {
+    const { areHeldUp } = await import('../storage/stuck-child.js');
+    const [subject, patience] = [`program+${child.pid}`, deadline ?? action.deadline];
+    while (timedOut && !patience.passed() && areHeldUp(subject, [child.pid ?? 0])) timedOut = await isLate(patience);
+    endStandstill(subject);
+  }
   stop?.removeEventListener('abort', end);
   if (timedOut) kill('SIGKILL');
   // With the pipes closed, execa returns what it has read as soon as the process is gone.

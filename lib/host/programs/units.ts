@@ -3,9 +3,9 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { namesIn } from '../files/local-file';
-import { endStandstill, noteStandstill, patientAction, stallTimeoutMs } from '../standstill';
-import { hasStorageStalled } from '../storage/stuck-child';
-import { hasEnded, hasThreadIn, workDone } from './processes';
+import { endStandstill, patientAction, stallTimeoutMs } from '../standstill';
+import { areHeldUp, hasStorageStalled } from '../storage/stuck-child';
+import { hasEnded } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';
 import { installedUnit, type Trigger, unitName } from './unit-files';
 import { unitError } from './unit-log';
@@ -144,12 +144,8 @@ export async function waitWhileHeldUp(
   deadline: Deadline,
 ): Promise<boolean> {
   const subject = `unit+${unit}`;
-  const isHeldUp = () => {
-    const blocked = unitProcesses(unit).filter((pid) => hasThreadIn(pid, 'D', 'R'));
-    if (blocked.length === 0 || hasStorageStalled()) return false;
-    return !noteStandstill(subject, blocked.map((pid) => `${pid}:${workDone(pid)}`).join()).isTooLong;
-  };
-  while (!condition() && !deadline.passed() && isHeldUp()) await waitUntil(condition, deadline.within(ms));
+  while (!condition() && !deadline.passed() && areHeldUp(subject, unitProcesses(unit)))
+    await waitUntil(condition, deadline.within(ms));
   if (condition()) endStandstill(subject);
   return condition();
 }

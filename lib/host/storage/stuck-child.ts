@@ -39,6 +39,13 @@ export function hasStorageStalled(): boolean {
   return children.some((child) => stillRuns(child) && hasStalled(subjectOf(child.pid)));
 }
 
+/** Whether these processes wait for the disk or for a processor, and neither they nor the storage have stood still for `stall_timeout`. */
+export function areHeldUp(subject: string, pids: readonly number[]): boolean {
+  const held = pids.filter((pid) => hasThreadIn(pid, 'D', 'R'));
+  if (held.length === 0 || hasStorageStalled()) return false;
+  return !noteStandstill(subject, held.map((pid) => `${pid}:${workDone(pid)}`).join()).isTooLong;
+}
+
 export function endChildStandstill(pid: number): void {
   endStandstill(subjectOf(pid));
 }

@@ -1,8 +1,10 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
+import { run } from '../../../../lib/host/programs/run';
 import { waitWhileHeldUp } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { fakeClock } from '../../fake-clock';
+import { inAction } from '../../in-action';
 
 /** A unit with one process, whose state and processor time are functions of the seconds since the test began. */
 function unit(t: Test, state: (seconds: number) => string, ticks = (_seconds: number) => 0) {
@@ -42,4 +44,13 @@ test('a unit that stands still in I/O is given up after stall_timeout, and not w
   const { endsAt, seconds } = unit(t, () => 'D');
   t.strictSame([await endsAt(200), seconds()], [false, 120]);
   t.strictSame([await endsAt(200), seconds()], [false, 120]);
+});
+
+test('a start gives a program more time while it computes, but a monitor does not, and a sleeping one gets none', async (t) => {
+  process.env.HA_RSCTMP = t.testdir({});
+  const isLate = async (script: string) => (await run('perl', ['-e', script], { timeoutMs: 1000 })).timedOut;
+  const computes = '1 while time < $^T + 3';
+  t.equal(await inAction('start', () => isLate(computes)), false);
+  t.equal(await inAction('monitor', () => isLate(computes)), true);
+  t.equal(await inAction('start', () => isLate('sleep 600')), true);
 });
