@@ -1,5 +1,7 @@
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  type FileOverride,
   makeOverridesPermanent,
   overrideFiles,
   overridesRecordPath,
@@ -23,10 +25,15 @@ const overrideName = 'ssh-before';
 /** Records which of this node's own keys are set aside while the management node's keys replace them. */
 export const keysRecord = overridesRecordPath(overrideName);
 
-/** The key files, and the places where this node's own are set aside. */
+/** Has ssh offer this node's own keys too while they are set aside, because the other host and the site's servers may accept only those. */
+const clientConfiguration = '/etc/ssh/ssh_config.d/xcatha.conf';
+const asideOf = (file: string) => join(directory, `.${file}.xcatha-local`);
+
+/** The key files, the places where this node's own are set aside, and the configuration that names those. */
 export const rootKeyPaths = keyNames
   .flatMap((name) => [name, `${name}.pub`])
-  .flatMap((file) => [join(directory, file), join(directory, `.${file}.xcatha-local`)]);
+  .flatMap((file) => [join(directory, file), asideOf(file)])
+  .concat(clientConfiguration);
 
 /** The contents of a private key file and its .pub file. */
 interface KeyPair {
@@ -47,18 +54,15 @@ export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<v
   if (keysAreShared()) return;
   const admits = await authorizedKeyMatcher(roleState);
   const saved = await Promise.all([savedName, pendingName].map((name) => readSaved(roleState, name)));
-  const admitted = (name: KeyName) => saved.map((pairs) => pairs[name]).find((pair) => pair && admits(pair));
-  const standIns = keyNames.filter((name) => {
-    const own = localKeyPair(name);
-    return admitted(name) !== undefined && !(own && admits(own));
-  });
+  const admitted = (name: KeyName) => saved.map((pairs) => pairs[name]).find(admits);
+  const standIns = keyNames.filter((name) => admitted(name) !== undefined && !admits(localKeyPair(name)));
   const files = standIns.flatMap((name) => filesOf(name, admitted(name)));
-  const obstacles = files.length > 0 ? await overrideFiles(overrideName, files) : [];
+  const obstacles = files.length > 0 ? await overrideFiles(overrideName, [...files, offeringOwnKeys()]) : [];
   for (const path of obstacles) log.warning(`root's ssh key was not replaced: ${path} is in the way`);
   if (obstacles.length === 0)
     for (const name of standIns) log.info(`${join(directory, name)} is the management node's now`);
   await saveRootKeys(roleState);
-  if (!keyNames.map(localKeyPair).some((pair) => pair && admits(pair))) {
+  if (!keyNames.map(localKeyPair).some(admits)) {
     log.warning(
       `none of root's ssh keys is in ${authorizedKeys} of site.installdir: this node cannot log in to compute nodes`,
     );
@@ -70,10 +74,7 @@ export async function saveRootKeys(roleState: RoleState): Promise<void> {
   if (keysAreShared()) return;
   const admits = await authorizedKeyMatcher(roleState);
   const saved = await readSaved(roleState, savedName);
-  const fresh = keyNames.flatMap((name) => {
-    const [own, other] = [localKeyPair(name), saved[name]];
-    return own && admits(own) && !(other && admits(other)) ? [[name, own] as const] : [];
-  });
+  const fresh = localKeyPairs().filter(([name, own]) => admits(own) && !admits(saved[name]));
   if (fresh.length > 0) await roleState.write(savedName, { ...saved, ...Object.fromEntries(fresh) });
 }
 
@@ -84,10 +85,7 @@ export async function saveRootKeys(roleState: RoleState): Promise<void> {
 export async function savePendingRootKeys(roleState: RoleState): Promise<void> {
   if (keysAreShared()) return;
   const admits = await authorizedKeyMatcher(roleState);
-  const coming = keyNames.flatMap((name) => {
-    const own = localKeyPair(name);
-    return own && !admits(own) ? [[name, own] as const] : [];
-  });
+  const coming = localKeyPairs().filter(([, own]) => !admits(own));
   if (coming.length > 0) await roleState.write(pendingName, Object.fromEntries(coming));
 }
 
@@ -111,11 +109,12 @@ export async function restoreOwnRootKeys(log: Log): Promise<void> {
  */
 export async function makeRootKeysPermanent(roleState: RoleState, log: Log): Promise<string[]> {
   await restoreRootKeys(roleState, log);
+  rmSync(clientConfiguration, { force: true });
   return makeOverridesPermanent(overrideName);
 }
 
 /** Returns a test for whether compute nodes accept a key. */
-async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPair) => boolean> {
+async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPair | undefined) => boolean> {
   const { installDirectory = '/install' } = await readSavedSite(roleState);
   const words = new Set<string>();
   // xcatconfig writes below /install unless told otherwise, whatever the site table says.
@@ -127,7 +126,7 @@ async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPai
   }
   // Compare only the key data: the options, type and comment around it may differ.
   const keyOf = (pair: KeyPair) => pair.public.trim().split(/\s+/)[1] ?? '';
-  return (pair) => keyOf(pair) !== '' && words.has(keyOf(pair));
+  return (pair) => pair !== undefined && keyOf(pair) !== '' && words.has(keyOf(pair));
 }
 
 /** A site may have put /root/.ssh itself on the shared data. */
@@ -139,9 +138,27 @@ async function readSaved(roleState: RoleState, name: string): Promise<KeyPairs> 
   return ((await roleState.read(name)) ?? {}) as KeyPairs;
 }
 
+function localKeyPairs(): (readonly [KeyName, KeyPair])[] {
+  return keyNames.flatMap((name) => {
+    const own = localKeyPair(name);
+    return own ? [[name, own] as const] : [];
+  });
+}
+
 function localKeyPair(name: string): KeyPair | undefined {
   const [own, other] = [name, `${name}.pub`].map((file) => readLocalFile(join(directory, file)));
   return own === undefined || other === undefined ? undefined : { private: own, public: other };
+}
+
+/** Once it is given any key, ssh no longer tries its default ones, so they come first. It passes over those that do not exist. */
+function offeringOwnKeys(): FileOverride {
+  const defaults = [...keyNames, 'id_ecdsa_sk', 'id_ed25519_sk', 'id_dsa'].map((name) => join(directory, name));
+  const keys = [...defaults, ...keyNames.map(asideOf)].map((path) => `  IdentityFile ${path}\n`).join('');
+  return {
+    path: clientConfiguration,
+    text: `# Written by xcatha while this node is active.\nMatch localuser root\n${keys}`,
+    mode: 0o644,
+  };
 }
 
 function filesOf(name: string, pair: KeyPair | undefined) {

@@ -128,6 +128,15 @@ for (const release of releases) {
     t.has(node.files(), { ...rootKey, '/etc/xcat': '-> /shared/etc/xcat' });
     for (const line of [adminsLine, nodeLine, '10.0.0.100 xcatmn']) t.match(node.files()['/etc/hosts'], line);
     t.ok(node.systemd.running().includes('xcatd'));
+    const offering = '/etc/ssh/ssh_config.d/xcatha.conf';
+    const offered = node
+      .files()
+      [offering].match(/\/root\S+/g)
+      .flatMap((path) => node.files()[path] ?? []);
+    t.strictSame(offered, [rootKey['/root/.ssh/id_rsa'], otherKey['/root/.ssh/id_rsa']], 'ssh offers both keys');
+    t.strictSame(await node.run(services, 'stop', parameters['xcat-services']), success);
+    t.has(node.files(), otherKey);
+    t.notOk(offering in node.files());
   });
 
   test(`${release}: its interrupted set-up is rolled back, or refused with advice and left as it is`, async (t) => {
