@@ -60,25 +60,26 @@ export const packageDatabases = [
   ),
 ];
 
-/** The versions of the installed packages by name. Some, such as the kernel, have several. @throws Failure as runOk. */
-export async function installedPackages(deadline: Deadline): Promise<Map<string, string>> {
+/**
+ * The versions of the installed packages by name; some, such as the kernel, have several. And by path, the package of each wanted file.
+ * @throws Failure as runOk.
+ */
+export async function installedPackages(isWanted: (path: string) => boolean, deadline: Deadline) {
+  const rpmFormat = '--queryformat=installed %{NAME} %{VERSION}-%{RELEASE}\\n[ %{FILENAMES}\\n]';
   const queries = {
-    'dpkg-query': ['--show', `--showformat=\${db:Status-Status} \${Package} \${Version}\\n`],
-    rpm: [
-      '--query',
-      '--all',
-      '--nodigest',
-      '--nosignature',
-      '--queryformat=installed %{NAME} %{VERSION}-%{RELEASE}\\n',
-    ],
+    'dpkg-query': ['--show', `--showformat=\${db:Status-Status} \${Package} \${Version}\\n\${db-fsys:Files}`],
+    rpm: ['--query', '--all', '--nodigest', '--nosignature', rpmFormat],
   };
   const versions = new Map<string, string[]>();
+  const owners: Record<string, string> = {};
   for (const [program, words] of Object.entries(queries).filter(([name]) => isInstalled(name))) {
     const { stdout } = await runOk(program, words, { deadline, timeoutMs: 20_000 });
-    for (const [, name = '', version = ''] of stdout.matchAll(/^installed (\S+) (\S+)$/gm))
+    for (const [, name = '', version = '', files = ''] of stdout.matchAll(/^installed (\S+) (\S+)((?:\n .*)*)/gm)) {
       versions.set(name, [...(versions.get(name) ?? []), version]);
+      for (const path of files.split('\n ').filter(isWanted)) owners[path] = name;
+    }
   }
-  return new Map([...versions].map(([name, all]) => [name, sortedUnique(all).join(' and ')]));
+  return { versions: new Map([...versions].map(([name, all]) => [name, sortedUnique(all).join(' and ')])), owners };
 }
 
 /** Those of the files that no package has installed, or that have been edited since. @throws Failure as runOk; system errors. */

@@ -63,7 +63,7 @@ test("the second host's plan names each edit", async (t) => {
 
 test('the second host is not ready, and check names each edit and a write to its own copy', async (t) => {
   await mn2.writeFile('/install/rocky.iso', 'sent to the wrong host\n');
-  t.match(await becomes(t, mn1, 'not-ready'), /rsync -acR .*compute\.rhels8\.tmpl.* mn2:\//);
+  t.match(await becomes(t, mn1, 'not-ready'), /compute\.rhels8\.tmpl.*xcatha-setup check gives the commands/s);
   const found = await check(mn1);
   const evidenceOf = (wanted: string) => found.find(({ id }) => id === wanted)?.evidence;
   const { stdout: whole } = await mn1.exec(['xcatha-setup', 'check', '--all'], limit);

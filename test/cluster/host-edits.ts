@@ -28,7 +28,8 @@ const timer = (condition: string) =>
 export const tableEdits = `chtab net=10.99.0.0 networks.netname=annex networks.mask=255.255.0.0
   chtab node=cn1 ipmi.bmc=10.148.0.11
   ${write('/install/custom/compute.synclist', '/etc/munge/munge.key -> /etc/munge/munge.key')}
-  chtab imagename=diskless osimage.synclists=/install/custom/compute.synclist linuximage.postinstall=/opt/site/compute.postinstall`;
+  chtab imagename=diskless osimage.synclists=/install/custom/compute.synclist linuximage.postinstall=/opt/site/compute.postinstall
+  chtab imagename=diskful osimage.provmethod=install linuximage.template=${template}`;
 
 /** After the first seven, each is a step of xCAT's manual or of OpenHPC's recipe for xCAT with Slurm. */
 export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [

@@ -55,6 +55,17 @@ async function isActive(node: LabNode): Promise<string> {
   return `${code}${stdout}${stderr}`;
 }
 
+/** mn2 is active, and has the management node's ssh key, which mn1 does not accept. */
+async function copiesAsPrinted(t: Test): Promise<void> {
+  const path = "/etc/rsyslog.d/the site's.conf";
+  await mn2.writeFile(path, '# new\n');
+  const { stdout } = await mn2.exec(['xcatha-setup', 'check'], { timeoutMs: 300_000 });
+  const [copy = '', removal = ''] = stdout.split('\n').filter((line) => / then (rsync|rm) .*the site/.test(line));
+  const paste = async (node: LabNode, line: string) => (await node.exec(['bash', '-c', line])).code;
+  t.same([await paste(mn1, copy), await paste(mn2, copy), await paste(mn2, removal)], [1, 0, 1], copy);
+  for (const node of [mn1, mn2]) t.equal(await node.readFile(path), '# new\n');
+}
+
 function settle(): Promise<string> {
   return mn2.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: 200_000 });
 }
@@ -71,6 +82,16 @@ test("a pair is set up, and a client knows each host's own ssh key", async (t) =
     await node.run(['systemctl', '--quiet', 'enable', '--now', 'ssh', 'chrony']);
     const key = await node.readFile('/etc/ssh/ssh_host_ed25519_key.pub');
     known.push(`${node === mn1 ? `${vip},` : ''}${node.address} ${key}`);
+  }
+  for (const [from, to] of [
+    [mn1, mn2],
+    [mn2, mn1],
+  ]) {
+    await to.run(['tee', '-a', '/root/.ssh/authorized_keys'], { input: await from.readFile('/root/.ssh/id_rsa.pub') });
+    await from.writeFile(
+      '/root/.ssh/known_hosts',
+      `${to.name} ${await to.readFile('/etc/ssh/ssh_host_ed25519_key.pub')}`,
+    );
   }
   await outside.run(['tee', '/root/known'], { input: known.join('\n') });
   before = await ownFiles();
@@ -145,6 +166,8 @@ test('after a move the host keys are the same, and compute nodes get the time', 
   t.match(await findings(mn2, ['vip-ssh']), [/^warning: xcatha-ssh\.socket or its nftables rule is gone/]);
   await mn2.run(['systemctl', 'restart', 'ssh', 'xcatha-ssh.socket']);
   t.equal(await login(site.lab.vip), 'mn2');
+
+  await copiesAsPrinted(t);
 
   await site.move('mn1');
   await settle();

@@ -149,11 +149,11 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^nodes-plugins: .*site\.pm is missing on/m,
       },
       {
-        what: 'a template is on the active node only',
-        onActive: { make: 'echo clearpart > /opt/xcat/site.tmpl', undo: 'rm /opt/xcat/site.tmpl' },
+        what: 'a Perl module of xcatd is on the active node only',
+        onActive: { make: "echo '1;' > /opt/xcat/lib/perl/Site.pm", undo: 'rm /opt/xcat/lib/perl/Site.pm' },
         make: '',
         undo: '',
-        reason: /^nodes-files: .*site\.tmpl is missing on/m,
+        reason: /^nodes-files: .*Site\.pm is missing on/m,
       },
       {
         what: 'the state directory is full',

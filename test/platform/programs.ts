@@ -115,8 +115,8 @@ const base: readonly Package[] = [
   {
     checkedIn: 'rsync 3.1.3',
     programs: {
-      rsync: `-AX -aHS --backup --backup-dir --checksum --delete --delete-before --dry-run --existing --files-from --filter --force
-        --from0 --ignore-missing-args --info=progress2 --inplace --itemize-changes --modify-window --no-inc-recursive --no-sparse
+      rsync: `-AX -aHS --backup --backup-dir --checksum --copy-links --delete --delete-before --dry-run --existing --files-from --filter --force
+        --from0 --ignore-existing --ignore-missing-args --info=progress2 --inplace --itemize-changes --modify-window --no-inc-recursive --no-sparse
         --numeric-ids --omit-dir-times --stats`,
     },
   },

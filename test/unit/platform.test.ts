@@ -17,6 +17,7 @@ const passesOptionsTo: Readonly<Record<string, string>> = {
   'lib/database/server-dumps.ts': 'psql',
   'lib/features/drbd/steps.ts': 'mkfs.ext4 mkfs.xfs',
   'lib/host/programs/apache.ts': 'httpd',
+  'lib/readiness/comparison/file-remedies.ts': 'rsync',
   'lib/readiness/facts.ts': 'httpd',
 };
 

@@ -5,8 +5,9 @@ import { attempt, errnoOf } from '../../ocf/failure';
 import { decodeLossless, encodeLossless } from './lossless-text';
 import { expandGlob, realPath } from './path-lookup';
 import { isBelow } from './paths';
+import { sizeLimit } from './text-file';
 
-/** A digest of a file's name, mode and content; its modification time in seconds since 1970; and its real path if it is a link. */
+/** A digest of a file's name, mode and content; its modification time in seconds since 1970; and its real path if a link leads to it. */
 export type Fingerprint = readonly [digest: string, modified: number, target?: string];
 
 export interface Fingerprints {
@@ -21,8 +22,8 @@ export interface Fingerprints {
   readonly isBehind?: true | undefined;
 }
 
-/** The digests of an earlier run, each with the stamp that its file had. */
-export type KnownDigests = Readonly<Record<string, readonly [stamp: string, digest: string]>>;
+/** The digests of an earlier run, each with the stamp that its file had, and the matches of `Limits.words` in it. */
+export type KnownDigests = Readonly<Record<string, readonly [stamp: string, digest: string, ...words: string[]]>>;
 
 export interface Selection {
   /** Files and directories, with wildcards. */
@@ -40,6 +41,8 @@ export interface Limits {
   readonly reading: Deadline;
   /** Nothing below these is accessed, even through a link. */
   readonly skipped: readonly string[];
+  /** A global expression, which is searched for in each small file. */
+  readonly words?: RegExp;
 }
 
 /** A link into these counts by its text. */
@@ -59,8 +62,12 @@ export function stampOf({ ino, size, ctimeMs }: Stats): string {
 export class Fingerprinter {
   /** For the next run. */
   readonly digests: Record<string, KnownDigests[string]> = {};
+  /** By name, the words that were found in a file. */
+  readonly words = new Map<string, readonly string[]>();
   /** Whether any content has been read. */
   hasRead = false;
+  /** The first file above the limit. Every later list names it too, because its own files are not the cause. */
+  exceededAt: string | undefined;
   private count = 0;
 
   constructor(
@@ -88,7 +95,8 @@ export class Fingerprinter {
         if (above.includes(path)) return;
         directories[name] = stats.mode & 0o7777;
         const inside = [...above, path];
-        for (const child of namesIn(path)) guarded(`${name}/${child}`, (next) => add(next, `${path}/${child}`, inside));
+        for (const child of namesIn(path))
+          guarded(`${name}/${child}`, (next) => add(next, `${path}/${child}`, inside, target && `${path}/${child}`));
         return;
       }
       if (stats.isSymbolicLink() && !keepsLink?.(name)) {
@@ -99,25 +107,29 @@ export class Fingerprinter {
         }
       }
       if (name in files || !(stats.isFile() || stats.isSymbolicLink())) return;
-      const digest = ++this.count > limit ? undefined : this.fileDigest(name, path, stats, essence);
+      if (++this.count > limit) this.exceededAt = name;
+      if (isExceeded()) return;
+      const digest = this.fileDigest(name, path, stats, essence);
       if (stats.size > contentBytes) bySize++;
-      const modified = Math.floor(stats.mtimeMs / 1000);
-      if (digest !== undefined) files[name] = target === undefined ? [digest, modified] : [digest, modified, target];
-      else if (this.count > limit) gap ??= `the limit of ${limit} files is reached at ${name}`;
-      else isBehind = true;
+      const modified = Math.floor(stats.mtimeMs) / 1000;
+      if (digest === undefined) isBehind = true;
+      else files[name] = target === undefined ? [digest, modified] : [digest, modified, target];
+    };
+
+    const isExceeded = (): boolean => {
+      if (this.exceededAt) gap ??= `the limit of ${limit} files is reached at ${this.exceededAt}`;
+      return this.exceededAt !== undefined;
     };
 
     const guarded = (name: string, work: (name: string) => void): void => {
-      if (isLeftOut(name)) return;
-      if (this.count > limit) gap ??= `the limit of ${limit} files is reached before ${name}`;
-      else
-        try {
-          work(name);
-        } catch (error) {
-          const errno = errnoOf(error);
-          if (errno === undefined) throw error;
-          if (errno !== 'ENOENT' && errno !== 'ENOTDIR') gap ??= `${name} cannot be read (${errno})`;
-        }
+      if (isLeftOut(name) || isExceeded()) return;
+      try {
+        work(name);
+      } catch (error) {
+        const errno = errnoOf(error);
+        if (errno === undefined) throw error;
+        if (errno !== 'ENOENT' && errno !== 'ENOTDIR') gap ??= `${name} cannot be read (${errno})`;
+      }
     };
 
     for (const top of patterns.flatMap((pattern) => expandGlob(pattern, skipped)))
@@ -132,20 +144,19 @@ export class Fingerprinter {
   private fileDigest(name: string, path: string, stats: Stats, essence: Selection['essence']): string | undefined {
     const id = essence ? `text:${name}` : name;
     const stamp = stampOf(stats);
-    const known = this.digests[id] ?? this.known[id];
-    if (known?.[0] === stamp) {
-      this.digests[id] = known;
-      return known[1];
+    let known = this.digests[id] ?? this.known[id];
+    if (known?.[0] === stamp) this.digests[id] = known;
+    else {
+      if (this.limits.reading.passed()) return undefined;
+      const isSettled = Math.abs(Date.now() - stats.ctimeMs) > tickMs;
+      const content = contentOf(path, stats, essence && ((text) => essence(text, name)));
+      const words = stats.size <= sizeLimit.bytes && this.limits.words && content.toString().match(this.limits.words);
+      known = [stamp, this.digestOf(`${name}\0${stats.mode}`, content), ...new Set(words || [])];
+      this.hasRead = true;
+      if (isSettled) this.digests[id] = known;
     }
-    if (this.limits.reading.passed()) return undefined;
-    const isSettled = Math.abs(Date.now() - stats.ctimeMs) > tickMs;
-    const digest = this.digestOf(
-      `${name}\0${stats.mode}`,
-      contentOf(path, stats, essence && ((text) => essence(text, name))),
-    );
-    this.hasRead = true;
-    if (isSettled) this.digests[id] = [stamp, digest];
-    return digest;
+    if (known.length > 2) this.words.set(name, known.slice(2));
+    return known[1];
   }
 }
 

@@ -64,8 +64,12 @@ export function successorPath(source: string): string {
 /** The paths that are not inside another one, each once and in their order. */
 export function outermostPaths(paths: Iterable<string>): string[] {
   const all = new Set(paths);
-  const isInside = (path: string) => [...path.matchAll(/\//g)].some(({ index }) => all.has(path.slice(0, index)));
-  return [...all].filter((path) => !isInside(path));
+  return [...all].filter((path) => !parentsOf(path).some((parent) => all.has(parent)));
+}
+
+/** What precedes each slash of a path. */
+export function parentsOf(path: string): string[] {
+  return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
 }
 
 /** Decodes a path from mountinfo or an exports file, where a special character is a backslash and three octal digits. */

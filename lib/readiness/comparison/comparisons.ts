@@ -53,7 +53,7 @@ export const comparisons: readonly HostComparison[] = [
   },
   {
     id: 'nodes-other-files',
-    title: 'the rest of /etc and the packages have been compared',
+    title: 'the other local files and the packages have been compared',
     judge: otherFileFinding,
     weight: 'note',
   },

@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
+import { joinRemedies, remedy } from '../../cluster/remedy';
 import { contentMiB } from '../../host/files/fingerprint';
-import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../site/fact';
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../../site/finding';
 import { versionFile } from '../../xcat/layout';
-import { exportPrefix, onOtherStorage, type SectionName } from './listing';
+import { fileChoices, insteadOfCopy, modeChoices } from './file-remedies';
+import { onOtherStorage, type SectionName } from './listing';
 import {
   type Compared,
   compareSection,
@@ -14,7 +15,7 @@ import {
   type ModeDifference,
   type Pair,
 } from './pair';
-import { ignoreFile, matcher, xcatRoot } from './places';
+import { ignoreFile, isLoadedByService, matcher, xcatRoot } from './places';
 import { namedPaths, type Scope } from './scope';
 
 /** A finding that names only some of the differences has a line for each in `details`. */
@@ -29,6 +30,23 @@ const namedLimit = { warning: 8, note: 5 };
 
 /** Where xcatd loads plugins, table definitions and monitoring plugins from. */
 const isPlugin = matcher(['plugin', 'schema', 'monitoring'].map((kind) => `${xcatRoot}/lib/perl/xCAT_${kind}/*.pm`));
+
+/**
+ * Whether a difference below /opt/xcat or beside a service's configuration is more than a note: a package owns the file, a table or an
+ * include names it, or xcatd or a service loads it. Where no package owns xCAT, what both hosts have below /opt/xcat is taken to be part of it.
+ */
+function matters(pair: Pair, name: string): boolean {
+  const hosts = [pair.own, pair.other];
+  const isOwned = (path: string) => hosts.some(({ owners }) => owners?.[path] !== undefined);
+  const isLoaded = isLoadedByService(name) || (name.startsWith(`${xcatRoot}/lib/perl/`) && name.endsWith('.pm'));
+  if (!name.startsWith('/') || isOwned(name) || isLoaded || isListedIn(pair, 'named', name)) return true;
+  if (hosts.some(({ sections }) => sections.services.files[name]?.[0] === onOtherStorage)) return true;
+  return !isOwned(versionFile) && hosts.every(({ sections: { xcat } }) => xcat.files[name] ?? xcat.directories?.[name]);
+}
+
+function isListedIn({ own, other }: Pair, section: SectionName, name: string): boolean {
+  return name in own.sections[section].files || name in other.sections[section].files;
+}
 
 interface Effects {
   readonly afterFailover: string;
@@ -63,9 +81,13 @@ export function credentialFinding(pair: Pair): DetailedFinding {
 /** The rest of what a takeover depends on. */
 export function takeoverFileFinding(pair: Pair): DetailedFinding {
   const { own, other, scope, isForTakeover } = pair;
-  const named = scope.tables ? [fromTables(pair, 'named', namedPaths)] : [];
-  const ofXcat = hasOtherXcat(pair) ? [] : [compareSection(pair, 'xcat', (name) => !isPlugin(name))];
-  const found = filesFinding(pair, [compareSection(pair, 'services'), ...named, ...ofXcat], {
+  const isOnlyNamed = (name: string) => !isListedIn(pair, 'services', name) && !isListedIn(pair, 'xcat', name);
+  const named = scope.tables ? [fromTables(pair, 'named', namedPaths, isOnlyNamed)] : [];
+  const ofServices = compareSection(pair, 'services', (name) => matters(pair, name));
+  const ofXcat = hasOtherXcat(pair)
+    ? []
+    : [compareSection(pair, 'xcat', (name) => !isPlugin(name) && matters(pair, name))];
+  const found = filesFinding(pair, [ofServices, ...named, ...ofXcat], {
     afterFailover: 'xCAT or a service at the virtual address would behave differently',
   });
   // The readiness test has its own rule for the version.
@@ -90,7 +112,12 @@ function hasOtherXcat({ own, other, isExempt }: Pair): boolean {
 }
 
 /** Compares a section if both hosts have listed the same part of the scope for it. */
-function fromTables(pair: Pair, section: SectionName, partOf: (scope: Scope) => readonly string[]): Compared {
+function fromTables(
+  pair: Pair,
+  section: SectionName,
+  partOf: (scope: Scope) => readonly string[],
+  isMeant?: (name: string) => boolean,
+): Compared {
   const { own, other, scope } = pair;
   const nothing = { count: 0, bySize: 0, differences: [], directories: [], gaps: [], pending: [] };
   if (!scope.tables) {
@@ -102,7 +129,7 @@ function fromTables(pair: Pair, section: SectionName, partOf: (scope: Scope) => 
   const late = [own, other].find((host) => !isDeepStrictEqual(partOf(host.scope), wanted));
   return late
     ? { ...nothing, pending: [`${late.node} has not yet listed what the tables name now`] }
-    : compareSection(pair, section);
+    : compareSection(pair, section, isMeant);
 }
 
 function filesFinding(
@@ -138,37 +165,28 @@ function filesFinding(
     ...differences.map((one) => differenceText(pair, one)),
     ...directories.map((one) => modeText(pair, one)),
   ];
-  const named = differences.slice(0, namedLimit.warning);
   const more = texts.length - namedLimit.warning;
   const effects = [
     ...(differences.some(isCured) ? [`while ${activeNode} is active, ${now}`] : []),
     ...(differences.every(isCured) && directories.length === 0 ? [] : [`after a failover, ${afterFailover}`]),
   ];
+  const named = differences.slice(0, namedLimit.warning);
+  const choices = [
+    ...named.filter((one) => insteadOfCopy(pair, one) === undefined).flatMap((one) => fileChoices(pair, one)),
+    ...directories.slice(0, namedLimit.warning - named.length).flatMap((one) => modeChoices(pair, one)),
+  ];
   const steps = [
     ...(advice ? [advice] : []),
-    ...new Set(differences.flatMap((one) => insteadOfCopy(one) ?? [])),
-    ...copyCommands(
-      pair,
-      named.filter((one) => insteadOfCopy(one) === undefined),
-    ),
-    ...directories.slice(0, namedLimit.warning - named.length).map((one) => modeCommand(pair, one)),
+    ...new Set(differences.flatMap((one) => insteadOfCopy(pair, one) ?? [])),
+    // A verdict is logged, and has to fit into a node attribute.
+    ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : choices),
     ifIntended,
   ];
   const found = warning(
     [...texts.slice(0, namedLimit.warning), ...(more > 0 ? [`and ${more} more`] : [])].join(', '),
-    `${effects.join('; ')}: ${steps.join('; ')}`,
+    remedy`${effects.join('; ')}: ${joinRemedies(steps, '; ')}`,
   );
   return { ...mergeFindings(found, ...gaps, ...skipped), pending, ...(more > 0 && { details: texts }) };
-}
-
-/** The advice for a difference that no copy removes. */
-function insteadOfCopy({ name, here, there }: Difference): string | undefined {
-  if ([here?.[0], there?.[0]].includes(onOtherStorage)) return 'give all nodes the same mounts and links';
-  if (name.startsWith(exportPrefix))
-    return 'give all nodes the same line in /etc/exports and the same data, or share the path with --share';
-  // A copy would replace the other host's system accounts, whose ids differ.
-  const isAccountFile = /^\/etc\/(passwd|group|g?shadow)$/.test(name);
-  return isAccountFile ? 'add the missing accounts with the same ids, or keep the source in /install' : undefined;
 }
 
 function modeText({ own, other }: Pair, { name, here, there }: ModeDifference): string {
@@ -177,22 +195,9 @@ function modeText({ own, other }: Pair, { name, here, there }: ModeDifference): 
   return `${nameText(name)} has mode ${here.toString(8)} on ${own.node} and ${there.toString(8)} on ${other.node}`;
 }
 
-/** The active node's mode is the one that is known to work. */
-function modeCommand({ own, other, activeNode }: Pair, { name, here, there }: ModeDifference): string {
-  const isOwnRight = there === undefined || (here !== undefined && activeNode !== other.node);
-  const [mode = 0, node] = isOwnRight ? [here, other.node] : [there, own.node];
-  return `on ${node}: install -d -m ${mode.toString(8).padStart(5, '0')} ${shellWord(name)}`;
-}
-
 /** A name with a line end or an escape sequence must not disturb the output. */
 function nameText(name: string): string {
   return /\p{Cc}/u.test(name) ? JSON.stringify(name) : name;
-}
-
-/** The host that has the file, or the later version of it; undefined if the times are the same. */
-function changedLast({ own, other }: Pair, { here, there }: Difference): string | undefined {
-  const [mine = -Infinity, theirs = -Infinity] = [here?.[1], there?.[1]];
-  return mine === theirs ? undefined : mine > theirs ? own.node : other.node;
 }
 
 function differenceText(pair: Pair, difference: Difference): string {
@@ -201,44 +206,30 @@ function differenceText(pair: Pair, difference: Difference): string {
   if ([here?.[0], there?.[0]].includes(onOtherStorage))
     return `${name} leads to shared or network storage only on ${here?.[0] === onOtherStorage ? pair.own.node : pair.other.node}`;
   if (!here || !there) return `${name} is missing on ${here ? pair.other.node : pair.own.node}`;
-  const last = changedLast(pair, difference);
-  return `${name} differs on ${pair.other.node}${last ? ` (changed last on ${last})` : ''}`;
+  const last = here[1] > there[1] ? pair.own.node : pair.other.node;
+  return `${name} differs on ${pair.other.node}${here[1] === there[1] ? '' : ` (changed last on ${last})`}`;
 }
 
-/** Where the passive node has the later version, either may be right: it may be a stock file on a new host. Both commands are given. */
-function copyCommands(pair: Pair, differences: readonly Difference[]): string[] {
-  const { own, other, activeNode } = pair;
-  const isClear = (one: Difference) => !one.here || !one.there || changedLast(pair, one) === activeNode;
-  const command = (from: string, chosen: readonly Difference[]): string[] => {
-    const to = from === own.node ? other.node : own.node;
-    const names = chosen.flatMap(({ name, here, there }) =>
-      [name, (from === own.node ? here : there)?.[2] ?? []].flat(),
-    );
-    const paths = names.filter((name) => name.startsWith('/'));
-    const commands = [
-      ...(paths.length > 0 ? [`rsync -acR --no-implied-dirs ${paths.map(shellWord).join(' ')} ${to}:/`] : []),
-      ...names.filter((name) => name.startsWith('~')).map((name) => `rsync -ac ${name}/ ${to}:${name}/`),
-    ];
-    return commands.length > 0 ? [`on ${from}: ${commands.join(' && ')}`] : [];
-  };
-  const hosts = [own.node, other.node];
-  const open = differences.filter((one) => !isClear(one));
-  return [
-    ...hosts.flatMap((from) =>
-      command(
-        from,
-        differences.filter((one) => isClear(one) && changedLast(pair, one) === from),
-      ),
-    ),
-    ...hosts.flatMap((from) => command(from, open).map((text) => `to keep the version of ${from}, ${text}`)),
-  ];
-}
-
-/** A note on the rest of /etc and on the packages. It is never a warning. */
+/** A note on the other files, the packages, and useless lines of the ignore file. It is never a warning. */
 export function otherFileFinding(pair: Pair): DetailedFinding {
   const { own, other } = pair;
-  const [files, packages] = [compareSection(pair, 'other'), compareSection(pair, 'packages')];
-  const partsOf = ({ differences }: Compared, what: string, differ: string, shorten: (names: string[]) => string[]) =>
+  const [rest, local, packages] = [
+    compareSection(pair, 'other'),
+    compareSection(pair, 'local'),
+    compareSection(pair, 'packages'),
+  ];
+  const beside = (hasOtherXcat(pair) ? (['services'] as const) : (['services', 'xcat'] as const)).map((section) =>
+    compareSection(pair, section, (name) => !matters(pair, name)),
+  );
+  const all = [...beside, rest, local];
+  const differences = all.flatMap((one) => one.differences);
+  const unmatched = own.unmatched?.filter((pattern) => other.unmatched?.includes(pattern)).map(nameText) ?? [];
+  const partsOf = (
+    differences: readonly Difference[],
+    what: string,
+    differ: string,
+    shorten: (names: string[]) => string[],
+  ) =>
     Object.entries({
       [`${what} only on ${own.node}`]: differences.filter(({ there }) => !there),
       [`${what} only on ${other.node}`]: differences.filter(({ here }) => !here),
@@ -248,32 +239,38 @@ export function otherFileFinding(pair: Pair): DetailedFinding {
         ? `${heading}: ${sampleText(shorten(some.map(({ name }) => nameText(name))), namedLimit.note)}`
         : [],
     );
-  const modes = files.directories.map((one) => modeText(pair, one));
+  const modes = all.flatMap((one) => one.directories).map((one) => modeText(pair, one));
   const parts = [
-    ...partsOf(files, 'files', 'that differ', byDirectory),
+    ...partsOf(differences, 'files', 'that differ', byDirectory),
     ...(modes.length > 0 ? [sampleText(modes, namedLimit.note)] : []),
-    ...partsOf(packages, 'packages', 'in other versions', (names) => names),
-    ...[...files.gaps, ...files.pending, ...packages.gaps].map((gap) => `not all were compared: ${gap}`),
+    ...partsOf(packages.differences, 'packages', 'in other versions', (names) => names),
+    ...(unmatched.length > 0 ? [`lines of ${ignoreFile} that match nothing: ${sampleText(unmatched)}`] : []),
+    ...new Set(
+      [rest, local, packages]
+        .flatMap((one) => [...one.gaps, ...one.pending])
+        .map((gap) => `not all were compared: ${gap}`),
+    ),
   ];
-  if (parts.length === 0) return ok(`${files.count} files and ${packages.count} packages compared with ${other.node}`);
+  if (parts.length === 0)
+    return ok(`${rest.count + local.count} files and ${packages.count} packages compared with ${other.node}`);
   const packageText = ({ name, here, there }: Difference) =>
     `package ${name}: ${here?.[0] ?? 'none'} on ${own.node}, ${there?.[0] ?? 'none'} on ${other.node}`;
   return {
     ...ok(parts.join('; ')),
     remedy: `copy what the management node needs, and list the rest in ${ignoreFile}; xcatha-setup check --all names each`,
     details: [
-      ...files.differences.map((one) => differenceText(pair, one)),
+      ...differences.map((one) => differenceText(pair, one)),
       ...modes,
       ...packages.differences.map(packageText),
     ],
   };
 }
 
-/** Several files below one directory of /etc become that directory, with their number. */
+/** Several files below one directory, such as /etc/slurm, become that directory, with their number. */
 function byDirectory(names: readonly string[]): string[] {
   const groups = new Map<string, string[]>();
   for (const name of names) {
-    const top = /^\/etc\/[^/]+\//.exec(name)?.[0] ?? name;
+    const top = /^(\/usr\/local|\/opt\/xcat|\/\w+)\/[^/]+\//.exec(name)?.[0] ?? name;
     groups.set(top, groups.get(top) ?? []);
     groups.get(top)?.push(name);
   }

@@ -3,15 +3,16 @@ import { expandGlob } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import type { Inputs } from './inputs';
-import { belongsToOneHost, matcher, serviceConfiguration } from './places';
+import { belongsToOneHost, isLoadedByService, loadedByServices } from './places';
 
 /** The directives with which Apache, chronyd, rsyslog and sshd read further configuration, certificates and accounts. */
 const directive =
   /^\s*(?:include(?:optional)?\s+|\$includeconfig\s+|include\s*\(\s*file\s*=\s*|(?:(?:conf|source)dir|ssl(?:ca)?certificate\w*file|auth(?:user|group)file|trustedusercakeys)\s+)(?:"([^"$]+)"|([^\s"$]+)(?!\S))/i;
 
-const isListed = matcher(serviceConfiguration);
+/** What chronyd reads of a directory. */
+const chronyFiles: Readonly<Record<string, string>> = { confdir: '*.conf', sourcedir: '*.sources' };
 
-/** What the services' configuration reads from other places, with wildcards. Nothing below `skipped` is accessed. Never throws. */
+/** The further files that the services' configuration reads, with wildcards. Nothing below `skipped` is accessed. Never throws. */
 export function includedFiles(inputs: Inputs, skipped: readonly string[]): string[] {
   const found = new Set<string>();
   const seen = new Set<string>();
@@ -23,8 +24,9 @@ export function includedFiles(inputs: Inputs, skipped: readonly string[]): strin
     if (stats.isDirectory()) for (const name of inputs.names(path)) read(join(path, name), root);
     for (const line of textLines(inputs.text(path) ?? '')) {
       const [, quoted, name = quoted] = directive.exec(line) ?? [];
-      const pattern = name && join(name.startsWith('/') ? '/' : root, name);
-      if (!pattern || isListed(pattern) || belongsToOneHost(pattern) || isBelow(pattern, ['/run', '/var/run']))
+      const pattern =
+        name && join(name.startsWith('/') ? '/' : root, name, chronyFiles[/\w+/.exec(line)?.[0] ?? ''] ?? '');
+      if (!pattern || isLoadedByService(pattern) || belongsToOneHost(pattern) || isBelow(pattern, ['/run', '/var/run']))
         continue;
       found.add(pattern);
       readAll(pattern, root);
@@ -34,6 +36,6 @@ export function includedFiles(inputs: Inputs, skipped: readonly string[]): strin
     if (/[*?[]/.test(pattern)) inputs.watch(dirname(pattern.replace(/[*?[].*/, 'x')));
     for (const path of expandGlob(pattern, skipped)) read(path, root);
   };
-  for (const pattern of serviceConfiguration) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
+  for (const pattern of loadedByServices) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
   return [...found].sort();
 }

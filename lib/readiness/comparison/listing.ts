@@ -7,9 +7,12 @@ import type { Scope } from './scope';
 
 /**
  * `synclists`, `credentials` and `named` come from xCAT's tables. `xcat` is /opt/xcat, `services` the configuration of what answers at the
- * virtual address, and `other` the rest of /etc.
+ * virtual address, `other` the rest of /etc, and `local` root's own files and /usr/local.
  */
 export type SectionName = 'synclists' | 'credentials' | 'named' | 'xcat' | 'services' | 'other' | 'packages';
+
+/** Release 0.5.0 has no `local`. */
+export type Sections = Readonly<Record<SectionName, Fingerprints> & { local?: Fingerprints }>;
 
 /** Stands for the digest of a path that leads to shared or network storage, which is not read. */
 export const onOtherStorage = 'other storage';
@@ -35,8 +38,16 @@ export interface Listing {
   readonly scope: Scope;
   /** The patterns of the differences that the site intends. */
   readonly ignored: readonly string[];
+  /** Those of the other hosts, whose files this one has left out too. */
+  readonly ignoredByOthers?: readonly string[] | undefined;
+  /** Those of both kinds that match nothing on this host. */
+  readonly unmatched?: readonly string[];
   readonly xcatVersion?: string | undefined;
-  readonly sections: Readonly<Record<SectionName, Fingerprints>>;
+  readonly sections: Sections;
+  /** By path, the package that owns it. Release 0.5.0 does not say. */
+  readonly owners?: Readonly<Record<string, string>> | undefined;
+  /** The files that have an address or the name of a host in them. Release 0.5.0 does not say. */
+  readonly namingHosts?: readonly string[];
   readonly forwarding: Readonly<Record<string, string>>;
   /** Undefined if there are more than the limit. */
   readonly routes?: readonly Route[] | undefined;

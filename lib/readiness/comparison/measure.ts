@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../../host/clock';
 import { exportFiles, exportsDirectory, type NfsExport, parseExports } from '../../host/exports';
-import { type Fingerprint, Fingerprinter, type Fingerprints, type KnownDigests } from '../../host/files/fingerprint';
+import { Fingerprinter, type Fingerprints, type KnownDigests } from '../../host/files/fingerprint';
 import { readLocalFile } from '../../host/files/local-file';
 import { isSkipped } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
@@ -18,6 +18,7 @@ import { isFromMakentp, timeConfigFiles } from '../../services/ntp/time-config';
 import { followingPaths } from '../../site/facts/unshared-paths';
 import { homeDirectories } from '../../xcat/files/users';
 import { versionFile, versionIn } from '../../xcat/layout';
+import { hostWords } from './host-words';
 import { includedFiles } from './includes';
 import { type Derived, derive, Inputs } from './inputs';
 import { findJobs, type Job } from './jobs';
@@ -26,6 +27,7 @@ import {
   belongsToOneHost,
   ignoredPatterns,
   ignoreFile,
+  localPaths,
   matcher,
   rootCrontabs,
   serviceConfiguration,
@@ -45,17 +47,23 @@ const synchronisingSeconds = 600;
 /** What one measurement keeps for the next, so that it reads only the files that have changed. */
 export interface Memory {
   readonly digests?: KnownDigests;
+  /** The expression that was searched for when those were made. */
+  readonly words?: string;
   readonly settings?: Derived<Settings>;
   readonly included?: Derived<string[]>;
   readonly jobs?: Derived<Job[]>;
-  readonly packages?: Derived<Fingerprints>;
+  readonly packages?: Derived<Packages>;
 }
+
+interface Packages extends Fingerprints, Pick<Listing, 'owners'> {}
 
 interface Settings extends Pick<Listing, 'ignored' | 'xcatVersion'> {
   /** The configuration of the time service, if makentp wrote it. */
   readonly fromMakentp: readonly string[];
   readonly exports: readonly NfsExport[];
 }
+
+export type Given = Pick<Listing, 'isActive' | 'scope' | 'ignoredByOthers'>;
 
 export interface Measurement {
   readonly listing: Listing;
@@ -64,15 +72,14 @@ export interface Measurement {
 }
 
 /** Lists this host, and changes nothing. @throws Failure as runOk; system errors. */
-export async function measure(
-  given: Pick<Listing, 'isActive' | 'scope'>,
-  key: Buffer,
-  former: Memory,
-  deadline: Deadline,
-): Promise<Measurement> {
+export async function measure(given: Given, key: Buffer, kept: Memory, deadline: Deadline): Promise<Measurement> {
   const unsafe = mayHang(given.scope);
+  const hosts = hostWords();
+  // What an earlier release has kept lacks the words in the files, and more.
+  const former = kept.words === hosts.words.source ? kept : {};
   const settings = await derive(former.settings, unsafe, readSettings);
   const { ignored, xcatVersion, fromMakentp } = settings.value;
+  const patterns = sortedUnique([...ignored, ...(given.ignoredByOthers ?? [])]);
   // A time configuration follows only if makentp wrote it.
   const carried = followingPaths().filter((path) => !Object.values(timeConfigFiles).includes(path));
   const own = sortedUnique([...given.scope.shared, ...carried]);
@@ -81,22 +88,26 @@ export async function measure(
     ? { ...given.scope, following: [...own, ...fromMakentp], included: included.value }
     : given.scope;
   const skipped = [...new Set([...scope.following, ...(scope.mounted ?? []), ...own, ...unsafe])];
-  const packages = await derive(former.packages, [], (inputs) => listPackages(inputs, deadline)).catch(messageOf);
+  const compared = [xcatRoot, '/etc', ...(scope.tables?.sources ?? []), ...namedPaths(scope)];
+  const listOwners = (inputs: Inputs) => listPackages(inputs, matcher(compared), deadline);
+  const packages = await derive(former.packages, [], listOwners, compared.join()).catch(messageOf);
+  const { owners, ...versions }: Packages =
+    typeof packages === 'string' ? { files: {}, gap: packages } : packages.value;
   const reading = deadline.reserving(5000).within(readingMs);
-  const printer = new Fingerprinter(key, former.digests ?? {}, { files: fileLimit, reading, skipped });
+  const limits = { files: fileLimit, reading, skipped, words: hosts.words };
+  const printer = new Fingerprinter(key, former.digests ?? {}, limits);
   const search = { shared: scope.shared, digestOf: (name: string, text: string) => printer.digestOf(name, text) };
   const jobs = await derive(former.jobs, unsafe, (inputs) => findJobs({ ...search, inputs }), scope.shared.join());
-  const files = await listFiles(printer, scope, { skipped, ignored }, deadline);
+  const isMatch = matcher(patterns);
+  const leftOut = new Set<string>();
+  const isIgnored = (path: string) => isMatch(path) && Boolean(leftOut.add(path));
+  const files = await listFiles(printer, scope, skipped, isIgnored, deadline);
+  const exports = ownExports(printer, settings.value.exports, own.concat(scope.following, scope.directory ?? []));
   const routes = await readRoutes(deadline);
   const listing: Listing = {
-    ...{ isActive: given.isActive, scope, ignored, xcatVersion, jobs: jobs.value },
-    sections: {
-      ...files,
-      services: joined(files.services, {
-        files: ownExports(printer, settings.value.exports, own.concat(scope.following, scope.directory ?? [])),
-      }),
-      packages: typeof packages === 'string' ? { files: {}, gap: packages } : packages.value,
-    },
+    ...{ ...given, scope, ignored, xcatVersion, jobs: jobs.value, owners },
+    sections: { ...files, services: joined(files.services, { files: exports }), packages: versions },
+    namingHosts: [...printer.words].filter(([, words]) => words.some(hosts.isOfHost)).map(([name]) => name),
     forwarding: forwarding(),
     routes: routes.length > routeLimit ? undefined : routes,
     servesTime: await servesTime(scope.tables?.networks ?? [], deadline),
@@ -104,7 +115,21 @@ export async function measure(
   const derived = { settings, included, jobs, ...(typeof packages !== 'string' && { packages }) };
   const isSame =
     !printer.hasRead && Object.entries(derived).every(([name, one]) => one === former[name as keyof Memory]);
-  return { listing, memory: isSame ? undefined : { digests: printer.digests, ...derived } };
+  return {
+    listing: { ...listing, unmatched: printer.exceededAt ? [] : unmatched(patterns, leftOut, listing) },
+    memory: isSame ? undefined : { digests: printer.digests, words: hosts.words.source, ...derived },
+  };
+}
+
+/** The patterns that have left out no file, and match no other name. What is written to the shared paths is not known here. */
+function unmatched(patterns: readonly string[], leftOut: Iterable<string>, listing: Listing): string[] {
+  const { scope, sections, jobs, forwarding, routes = [] } = listing;
+  const { networks = [], managed = {} } = scope.tables ?? {};
+  const addresses = [...networks, ...Object.values(managed).flat(), ...routes.map(({ to }) => to)];
+  const lists = [forwarding, ...Object.values(sections).map(({ files }) => files)];
+  const others = patterns.length > 0 ? lists.flatMap(Object.keys).filter((name) => !name.startsWith('/')) : [];
+  const names = [...leftOut, ...others, ...jobs.map(({ file }) => file), ...addresses];
+  return patterns.filter((pattern) => !isBelow(pattern, scope.shared) && !names.some(matcher([pattern])));
 }
 
 /** The shared storage and all network storage. Their files belong to neither host, and reading them may block. */
@@ -132,15 +157,17 @@ function readSettings(inputs: Inputs): Settings {
   };
 }
 
-/** The sections that a site can make large come last, so that a limit leaves the others whole. */
+/** The notes come last, and before them what a site can make large, so that a limit leaves the others whole. */
 async function listFiles(
   printer: Fingerprinter,
   scope: Scope,
-  { skipped, ignored }: Readonly<Record<'skipped' | 'ignored', readonly string[]>>,
+  skipped: readonly string[],
+  isIgnored: (path: string) => boolean,
   deadline: Deadline,
 ) {
   const { tables } = scope;
-  const isLeftOut = matcher([...skipped, ...ignored]);
+  const isBelowSkipped = matcher(skipped);
+  const isLeftOut = (path: string) => isIgnored(path) || isBelowSkipped(path);
   const isOwn = (path: string) => isLeftOut(path) || belongsToOneHost(path);
   const isOfService = matcher(serviceConfiguration);
   const homes = await homeDirectories(tables?.users ?? [], deadline);
@@ -150,30 +177,33 @@ async function listFiles(
     const found = paths.filter((path) => !isBelow(path, moving) && isSkipped(path, skipped));
     return { files: Object.fromEntries(found.map((path) => [nameOf(path), [onOtherStorage, 0]])) };
   };
+  const credentialsOf = ([user, home]: readonly [string, string]) => {
+    const name = `~${user}/.xcat`;
+    const patterns = ['client-cred.pem', 'ca.pem'].map((file) => `${home}/.xcat/${file}`);
+    return [asOneEntry(name, printer.list({ patterns, isLeftOut })), elsewhere([`${home}/.xcat`], () => name)];
+  };
   const sources = tables?.sources ?? [];
+  const keepsLink = () => true;
   return {
     services: joined(
       printer.list({ patterns: serviceConfiguration, isLeftOut: isOwn, essence: withoutLayout }),
       elsewhere(serviceConfiguration),
     ),
-    credentials: joined(
-      listCredentials(printer, homes, isLeftOut),
-      ...[...homes].map(([user, home]) => elsewhere([`${home}/.xcat`], () => `~${user}/.xcat`)),
-    ),
+    credentials: joined({ files: {} }, ...[...homes].flatMap(credentialsOf)),
     xcat: printer.list({ patterns: [xcatRoot], isLeftOut: isOwn, keepsLink: (path) => isBelow(path, [genesisRoot]) }),
-    other: joined(
-      printer.list({
-        patterns: ['/etc'],
-        isLeftOut: (path) => isOwn(path) || isOfService(path),
-        keepsLink: () => true,
-      }),
-      // Debian's crontab writes the time of the edit into a comment.
-      printer.list({ patterns: rootCrontabs, isLeftOut, essence: withoutLayout }),
-    ),
     synclists: joined(printer.list({ patterns: sources, isLeftOut }), elsewhere(sources)),
     named: joined(
       printer.list({ patterns: namedPaths({ ...scope, included: [] }), isLeftOut }),
       printer.list({ patterns: scope.included ?? [], isLeftOut: isOwn, essence: withoutLayout }),
+    ),
+    other: joined(
+      printer.list({ patterns: ['/etc'], isLeftOut: (path) => isOwn(path) || isOfService(path), keepsLink }),
+      // Debian's crontab writes the time of the edit into a comment.
+      printer.list({ patterns: rootCrontabs, isLeftOut, essence: withoutLayout }),
+    ),
+    local: joined(
+      printer.list({ patterns: localPaths, isLeftOut: isOwn, keepsLink }),
+      furtherRootKeys(printer, skipped),
     ),
   };
 }
@@ -188,25 +218,21 @@ function joined(first: Fingerprints, ...others: readonly Fingerprints[]): Finger
   };
 }
 
-/** One entry for each user, whose home may be elsewhere on another host. */
-function listCredentials(
-  printer: Fingerprinter,
-  homes: ReadonlyMap<string, string>,
-  isLeftOut: (path: string) => boolean,
-): Fingerprints {
-  const files: Record<string, Fingerprint> = {};
-  let gap: string | undefined;
-  let isBehind: true | undefined;
-  for (const [user, home] of homes) {
-    const patterns = ['client-cred.pem', 'ca.pem'].map((name) => `${home}/.xcat/${name}`);
-    const listed = printer.list({ patterns, isLeftOut });
-    const found = Object.values(listed.files);
-    gap ??= listed.gap;
-    isBehind ??= listed.isBehind;
-    if (found.length > 0 && listed.gap === undefined && !listed.isBehind)
-      files[`~${user}/.xcat`] = [found.map(([digest]) => digest).join(), Math.max(...found.map(([, time]) => time))];
-  }
-  return { files, gap, isBehind };
+/** For a user's files, whose home may be elsewhere on another host. */
+function asOneEntry(name: string, { files, gap, isBehind }: Fingerprints): Fingerprints {
+  const found = Object.values(files);
+  const entry = [found.map(([digest]) => digest).join(), Math.max(...found.map(([, time]) => time))] as const;
+  return { files: found.length > 0 && !gap && !isBehind ? { [name]: entry } : {}, gap, isBehind };
+}
+
+/** These follow the management node only if compute nodes accept them, so they need other names than the exempt paths. */
+function furtherRootKeys(printer: Fingerprinter, skipped: readonly string[]): Fingerprints {
+  const inputs = new Inputs(skipped.filter((path) => !path.startsWith('/root/.ssh/')));
+  const keys = ['id_ecdsa', 'id_ed25519'].flatMap((name) => {
+    const key = inputs.text(`/root/.ssh/${name}`);
+    return key === undefined ? [] : [[`~root/.ssh/${name}`, [printer.digestOf(name, key), 0]]];
+  });
+  return { files: Object.fromEntries(keys) };
 }
 
 /** The lines of shared paths follow the management node, so the files of exportfs are compared by path. */
@@ -225,10 +251,14 @@ function ownExports(
 }
 
 /** A package's version stands for its digest. */
-async function listPackages(inputs: Inputs, deadline: Deadline): Promise<Fingerprints> {
+async function listPackages(
+  inputs: Inputs,
+  isCompared: (path: string) => boolean,
+  deadline: Deadline,
+): Promise<Packages> {
   for (const path of packageDatabases) inputs.watch(path);
-  const versions = [...(await installedPackages(deadline))];
-  return { files: Object.fromEntries(versions.map(([name, version]) => [name, [version, 0]])) };
+  const { versions, owners } = await installedPackages(isCompared, deadline);
+  return { files: Object.fromEntries([...versions].map(([name, version]) => [name, [version, 0]])), owners };
 }
 
 /** The kernel's settings for routing packets of other hosts. */

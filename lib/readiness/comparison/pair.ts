@@ -1,7 +1,7 @@
 import type { Fingerprint, Fingerprints } from '../../host/files/fingerprint';
-import { isBelow } from '../../host/files/paths';
-import type { Host, SectionName } from './listing';
-import { ignoreFile, matcher } from './places';
+import { parentsOf } from '../../host/files/paths';
+import type { Host, Sections } from './listing';
+import { ignoreFile, isAccountFile, isListedForOneHost, matcher } from './places';
 import type { Scope } from './scope';
 
 /** Two hosts that are compared. */
@@ -21,7 +21,8 @@ export const ifIntended = `if the difference is intended, list it in ${ignoreFil
 
 export function pairOf(own: Host, other: Host, activeNode: string | undefined, isForTakeover = false): Pair {
   const { scope } = [own, other].find(({ isActive }) => isActive) ?? own;
-  const isExempt = matcher([...scope.following, ...own.ignored, ...other.ignored]);
+  const ignored = [own, other].flatMap((host) => [...host.ignored, ...(host.ignoredByOthers ?? [])]);
+  const isExempt = matcher([...scope.following, ...ignored]);
   return { own, other, activeNode, scope, isExempt, isForTakeover };
 }
 
@@ -54,35 +55,42 @@ export interface Compared {
 /** Compares the names of a section that pass `isMeant`. A name that an incomplete section lacks is no difference. */
 export function compareSection(
   { own, other, isExempt }: Pair,
-  section: SectionName,
+  section: keyof Sections,
   isMeant: (name: string) => boolean = () => true,
 ): Compared {
-  const [mine, theirs] = [own.sections[section], other.sections[section]];
+  const unlisted: Fingerprints = { files: {}, gap: 'an earlier release of xcatha lists fewer files' };
+  const [mine, theirs] = [own.sections[section] ?? unlisted, other.sections[section] ?? unlisted];
   const onlyThere = Object.keys(theirs.files).filter((name) => !entryOf(mine, name));
   const names = [...Object.keys(mine.files), ...onlyThere].filter((name) => isMeant(name) && !isExempt(name));
   const differences = names
     .filter((name) => entryOf(mine, name)?.[0] !== entryOf(theirs, name)?.[0])
     .sort()
     .map((name) => ({ name, here: entryOf(mine, name), there: entryOf(theirs, name) }))
-    .filter(({ here, there }) => (here || isWhole(mine)) && (there || isWhole(theirs)));
+    .filter(
+      ({ here, there }) => (here || isWhole(mine)) && (there || isWhole(theirs)) && !isLinkToOwnFile(here, there),
+    );
   const [ownModes = {}, otherModes = {}] = [mine.directories, theirs.directories];
+  const withDifferences = new Set(differences.flatMap(({ name }) => [name, ...parentsOf(name)]));
   // Only a synclist distributes an empty directory.
   const isLackReported = (name: string) =>
-    section === 'synclists' &&
-    isWhole(mine) &&
-    isWhole(theirs) &&
-    !differences.some((one) => isBelow(one.name, [name]));
+    section === 'synclists' && isWhole(mine) && isWhole(theirs) && !withDifferences.has(name);
   const directories = Object.keys({ ...ownModes, ...otherModes })
     .map((name) => ({ name, here: ownModes[name], there: otherModes[name] }))
     .filter(({ name, here, there }) => here !== there && isMeant(name) && !isExempt(name))
     .filter(({ name, here, there }) => (here !== undefined && there !== undefined) || isLackReported(name));
-  const gaps = [own, other].flatMap(({ node, sections }) =>
-    sections[section].gap ? `on ${node}, ${sections[section].gap}` : [],
-  );
-  const pending = [own, other].flatMap(({ node, sections }) =>
-    sections[section].isBehind ? `${node} is still reading its files` : [],
-  );
+  const lists = [
+    { node: own.node, ...mine },
+    { node: other.node, ...theirs },
+  ];
+  const gaps = lists.flatMap(({ node, gap }) => (gap ? `on ${node}, ${gap}` : []));
+  const pending = lists.flatMap(({ node, isBehind }) => (isBehind ? `${node} is still reading its files` : []));
   return { count: names.length, bySize: mine.bySize ?? 0, differences, directories, gaps, pending };
+}
+
+/** Whether both hosts have the same link, to a file such as /etc/machine-id that is meant to differ. */
+function isLinkToOwnFile(here: Fingerprint | undefined, there: Fingerprint | undefined): boolean {
+  const target = here?.[2];
+  return target !== undefined && target === there?.[2] && isListedForOneHost(target) && !isAccountFile(target);
 }
 
 function entryOf({ files }: Fingerprints, name: string): Fingerprint | undefined {

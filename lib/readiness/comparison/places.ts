@@ -1,7 +1,7 @@
 import { trimSlash } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 
-// Everything in /etc and /opt/xcat is compared, except what is known to belong to one host.
+// Everything in /etc, /opt/xcat and `localPaths` is compared, except what is known to belong to one host.
 
 /** The site's list of the differences that it intends. */
 export const ignoreFile = '/etc/xcatha.ignore';
@@ -18,24 +18,30 @@ const inEtc = (names: string) =>
 const serviceUnits = `xcatd httpd apache2 named bind9 dhcpd isc-dhcp-server kea-* chrony chronyd rsyslog nfs-server ssh sshd conserver*
   goconserver`;
 
-/** What configures a service at the virtual address, and stays on each host. All have comment lines that begin with `#`. */
-export const serviceConfiguration = inEtc(`
-  httpd/conf httpd/conf.d httpd/conf.modules.d sysconfig/httpd
-  apache2/*.conf apache2/envvars apache2/*-enabled apache2/conf.d apache2/vhosts.d sysconfig/apache2
-  chrony.conf chrony.d chrony.keys chrony/chrony.conf chrony/chrony.keys chrony/*.d sysconfig/chronyd default/chrony ntp.conf ntpsec/ntp.conf
-  rsyslog.conf rsyslog.d sysconfig/rsyslog syslog-ng
-  ssh/sshd_config ssh/sshd_config.d sysconfig/sshd default/ssh pam.d/sshd
-  nfs.conf nfs.conf.d idmapd.conf sysconfig/nfs default/nfs-kernel-server
-  tftpmapfile4xcat.conf sysconfig/named default/named sysconfig/xcat profile.d/xcat.*
-  ${serviceUnits.replace(/\S+/g, 'systemd/system/$&.service.d')}`);
+const serviceFiles = `sysconfig/httpd apache2/envvars sysconfig/apache2 chrony.conf chrony.keys chrony/chrony.conf chrony/chrony.keys
+  sysconfig/chronyd default/chrony ntp.conf ntpsec/ntp.conf rsyslog.conf sysconfig/rsyslog ssh/sshd_config sysconfig/sshd default/ssh pam.d/sshd
+  nfs.conf idmapd.conf sysconfig/nfs default/nfs-kernel-server tftpmapfile4xcat.conf sysconfig/named default/named sysconfig/xcat`;
+const serviceDirectories = `httpd/conf.d httpd/conf.modules.d apache2/*-enabled apache2/conf.d apache2/vhosts.d chrony.d chrony/*.d rsyslog.d
+  syslog-ng ssh/sshd_config.d nfs.conf.d ${serviceUnits.replace(/\S+/g, 'systemd/system/$&.service.d')}`;
 
-/** These and the rest of /etc are compared for a note. */
+/** Where the services at the virtual address have their configuration on each host. All have comment lines that begin with `#`. */
+export const serviceConfiguration = inEtc(
+  `${serviceFiles} ${serviceDirectories} httpd/conf apache2/*.conf profile.d/xcat.*`,
+);
+
+/** What they load of it. They load any other file only if one of these includes it. */
+export const loadedByServices =
+  inEtc(`${serviceFiles} ${serviceDirectories.replace(/\S+/g, '$&/*.conf')} httpd/conf/httpd.conf
+  apache2/apache2.conf apache2/httpd.conf apache2/ports.conf apache2/mods-enabled/*.load profile.d/xcat.sh profile.d/xcat.csh`);
+
+/** These two and the rest of /etc are compared for a note. */
+export const localPaths = ['/root/.*', '/root/bin', '/usr/local'];
 export const rootCrontabs = ['/var/spool/cron/root', '/var/spool/cron/*tabs/root'];
 
 /** What differs between two hosts that were installed alike. */
 const ofOneHost = [
   // Identity and keys.
-  ...inEtc(`hostname HOSTNAME mailname machine-id machine-info hostid hosts.xcatbak shadow gshadow security/opasswd krb5.keytab
+  ...inEtc(`hostname HOSTNAME mailname machine-id machine-info hostid shadow gshadow security/opasswd krb5.keytab
     ssh/ssh_host_* ssl/*/ssl-cert-snakeoil.* ssl/*/localhost.* pki/tls/*/localhost.* pki/tls/*/postfix.* cockpit/ws-certs.d brlapi.key
     iscsi/initiatorname.iscsi nvme/host* pki/consumer pki/entitlement rhsm insights-client yum.repos.d/redhat.repo
     popularity-contest.conf rndc.key bind/rndc.key unbound/unbound_*.* pki/tls/*/sendmail.* pki/fwupd pki/katello ubuntu-advantage landscape
@@ -52,16 +58,27 @@ const ofOneHost = [
     selinux/*/contexts/files/*.bin apparmor.d/cache console-setup/cached* alternatives rc?.d .pwd.lock .updated .git .etckeeper
     ssl/certs/????????.? ssl/certs/ca-certificates.crt ssl/certs/java passwd- group- *shadow- sub?id- apt/apt.conf.d/01autoremove-kernels ld.so.conf.d/kernel-* dconf/db cups/subscriptions.conf*
     systemd/system/snap-*.mount systemd/system/*.wants/snap-*.mount`),
+  // What programs write into root's home as they are used.
+  ...`cache local/share local/state *history* *hst* viminfo rnd Xauthority dbus npm ansible ssh/known_hosts*`
+    .split(' ')
+    .map((name) => `/root/.${name}`),
   // xcatha's own, and what is shared even before an active node has said so.
   ...inEtc('ssh/xcatha xcatha.ignore systemd/system/*.service.d/xcat.conf xcat postgresql mysql'),
   `${xcatRoot}/xcatinfo`,
 ];
 
-/** The copies that editors, package managers, xCAT and xcatha leave beside a file, and Python's compiled modules. */
+/**
+ * The copies that editors, package managers, xCAT and xcatha leave beside a file, and Python's compiled modules. They would only be a note,
+ * but a host with release 0.5.0 does not list them, and would not be ready if the other one did.
+ */
 const leftover =
   /(~|\.(bak|old|orig|save|sw[op]|pyc|rpm(new|save|orig)|(dpkg|ucf|xcatha)-[\w-]+|xcatbak|xcatsave|XCATORIG))$/;
 
-const isListedForOneHost = matcher(ofOneHost);
+export const isLoadedByService = matcher(loadedByServices);
+export const isListedForOneHost = matcher(ofOneHost);
+
+/** A copy of these would replace the other host's system accounts, whose ids differ. */
+export const isAccountFile = matcher(inEtc('passwd group shadow gshadow'));
 
 export function belongsToOneHost(path: string): boolean {
   return leftover.test(path) || isListedForOneHost(path);

@@ -42,7 +42,8 @@ export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
       const obstacles = obstacleFindings(key !== undefined, others).map(findingMessage);
       return obstacles.length > 0 ? alone(...obstacles) : alone(`no other host has listed its files yet: ${later}`);
     }
-    const { listing } = await measure({ isActive: false, scope: peer.listing.scope }, key, {}, deadline);
+    const { scope, ignored: ignoredByOthers } = peer.listing;
+    const { listing } = await measure({ isActive: false, scope, ignoredByOthers }, key, {}, deadline);
     const pair = pairOf({ ...listing, node: host.node }, { ...peer.listing, node: peer.node }, peer.node);
     const findings = findingsOf(comparisons, pair).filter(
       ({ remedy = '', pending = [] }) => pending.length > 0 || remedyText(remedy) !== '',

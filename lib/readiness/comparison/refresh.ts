@@ -24,7 +24,7 @@ import { recallState, saveState, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
 import { clusterKey, sharedDataKey } from './key';
 import { isBehind, type Listing, type OwnCopy } from './listing';
-import { type Memory, measure } from './measure';
+import { type Given, type Memory, measure } from './measure';
 import { forgetOwnCopy, searchOwnCopy } from './own-copy';
 import { matcher } from './places';
 import {
@@ -48,6 +48,8 @@ const limitMs = 50_000;
 const periodSeconds = { scope: 600, allTables: 3600, confirm: 300 };
 /** The timer pauses for this many times the processor time of its last measurement, which so costs 0.5% of a core. */
 const pauseFactor = 200;
+/** How many lines of the ignore file a head has room for. */
+const headPatterns = 1000;
 /** How long one run searches the node's own copy of the shared paths. */
 const sliceMs = { timer: 75, check: 3000 };
 
@@ -57,8 +59,9 @@ interface State {
   readonly scopeDue: number;
   readonly allTablesDue: number;
   readonly measurementDue: number;
-  /** These two are those of the last listing. */
+  /** These three are those of the last listing. */
   readonly ignored: readonly string[];
+  readonly ignoredByOthers?: readonly string[];
   readonly ownCopy?: OwnCopy | undefined;
 }
 
@@ -87,7 +90,7 @@ export function currentKey(): Buffer | undefined {
 
 async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<Listing | undefined> {
   const { key, heads } = await keyAndHeads(deadline);
-  const published = [...heads.values()].find(({ boot }) => boot === bootId());
+  const [node = '', published] = [...heads].find(([, { boot }]) => boot === bootId()) ?? [];
   if (!key) return publishLackOfKey(deadline).then(() => undefined);
   const demands = [...(await readAttribute(nodeAttributes.listingDemand, deadline)).values()].sort();
   const former = recallState<State>('comparison') ?? firstState();
@@ -96,30 +99,40 @@ async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<
   const state = isActive
     ? await withOwnScope(former, demand, deadline)
     : { ...former, scope: (await adoptedScope(former.scope, others, key, deadline)) ?? former.scope };
+  const ignoredByOthers = [...others.values()].flatMap(({ ignored = [] }) => ignored);
   const slice = deadline.within(sliceMs[demand?.isFromCheck ? 'check' : 'timer']);
   const search = (ignored: readonly string[]) =>
-    searchOwnCopy({ since: watchedPaths(state.scope), isIgnored: matcher(ignored), slice }, deadline);
+    searchOwnCopy(
+      { since: watchedPaths(state.scope), isIgnored: matcher([...ignored, ...ignoredByOthers]), slice },
+      deadline,
+    );
   const searched = await search(former.ignored);
   const isCurrent =
     published?.isActive === isActive &&
     published.scopeId === idOf(state.scope, key) &&
     demands.every((one) => published.demands.includes(one)) &&
-    JSON.stringify([state.scopeDue, state.allTablesDue, searched]) ===
-      JSON.stringify([former.scopeDue, former.allTablesDue, former.ownCopy]);
+    JSON.stringify([state.scopeDue, state.allTablesDue, searched, ignoredByOthers]) ===
+      JSON.stringify([former.scopeDue, former.allTablesDue, former.ownCopy, former.ignoredByOthers]);
   if (isCurrent && !demand && uptimeSeconds() < state.measurementDue) return undefined;
 
   const began = process.cpuUsage();
-  const measured = await listHost({ isActive, scope: state.scope }, key, deadline);
+  const measured = await listHost({ isActive, scope: state.scope, ignoredByOthers }, key, deadline);
   const { ignored, scope } = measured;
   const ownCopy = ignored.join() === former.ignored.join() ? searched : await search(ignored);
   const listing = { ...measured, ownCopy };
-  const head = { id: idOf(listing, key), scopeId: idOf(listing.scope, key), isActive, demands };
-  await publish(listing, head, published && { ...published, node: nodeOf(published, heads) }, key, deadline);
+  const head = {
+    id: idOf(listing, key),
+    scopeId: idOf(listing.scope, key),
+    isActive,
+    demands,
+    ignored: ignored.slice(0, headPatterns),
+  };
+  await publish(listing, head, published && { ...published, node }, key, deadline);
   const { user, system } = process.cpuUsage(began);
   const pause = isBehind(listing) ? 0 : Math.min(((user + system) / 1e6) * pauseFactor, periodSeconds.confirm);
   await saveState('comparison', {
     ...state,
-    ...{ scope, ignored, ownCopy },
+    ...{ scope, ignored, ignoredByOthers, ownCopy },
     measurementDue: uptimeSeconds() + pause,
   } satisfies State);
   return listing;
@@ -139,10 +152,6 @@ async function keyAndHeads(deadline: Deadline): Promise<{ key: Buffer | undefine
     key,
     heads: new Map([...heads].flatMap(([node, head]) => (typeof head === 'string' ? [] : [[node, head]]))),
   };
-}
-
-function nodeOf(head: Head, heads: ReadonlyMap<string, Head>): string {
-  return [...heads].find(([, one]) => one === head)?.[0] ?? '';
 }
 
 function firstState(): State {
@@ -216,7 +225,7 @@ async function adoptedScope(
   return (await readListing(node, head, key, deadline))?.scope;
 }
 
-async function listHost(given: Pick<Listing, 'isActive' | 'scope'>, key: Buffer, deadline: Deadline): Promise<Listing> {
+async function listHost(given: Given, key: Buffer, deadline: Deadline): Promise<Listing> {
   // Digests are worthless under another key.
   const keyId = idOf({}, key);
   const saved = recallState<Memory & { readonly keyId: string }>('digests');
@@ -240,7 +249,7 @@ function watchedPaths({ shared, setUpAt }: Scope): Record<string, number> {
 
 async function publish(
   listing: Listing,
-  head: Pick<Head, 'id' | 'scopeId' | 'isActive' | 'demands'>,
+  head: Omit<Head, 'format' | 'boot' | 'at' | 'pages'>,
   published: (Head & { readonly node: string }) | undefined,
   key: Buffer,
   deadline: Deadline,

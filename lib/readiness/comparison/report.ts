@@ -28,6 +28,8 @@ export interface Head {
   readonly scopeId: string;
   readonly isActive: boolean;
   readonly pages: number;
+  /** The patterns of its own ignore file, so that the other hosts need not list those files either. */
+  readonly ignored?: readonly string[];
 }
 
 export type Unreadable = 'other-key' | 'other-release';
@@ -91,9 +93,12 @@ export async function publishListing(listing: Listing, id: string, key: Buffer, 
   return pages;
 }
 
+/** What is only compared for a note goes first. */
 function withoutLargestSection(listing: Listing): Listing {
   const sizes = Object.entries(listing.sections).map(([name, { files }]) => [name, Object.keys(files).length] as const);
-  const [name = '', size = 0] = sizes.sort((one, other) => other[1] - one[1])[0] ?? [];
+  sizes.sort((one, other) => other[1] - one[1]);
+  const [name = '', size = 0] =
+    sizes.find(([one, count]) => count > 0 && ['other', 'local'].includes(one)) ?? sizes[0] ?? [];
   const limit = `the limit of ${(pageLimit * pageLength) / 1000} kB`;
   if (size === 0) throw new Error(`this host's listing exceeds ${limit}`);
   const gap = `the names of ${size} files exceed ${limit}`;

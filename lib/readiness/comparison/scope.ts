@@ -28,7 +28,7 @@ export interface Scope {
   readonly namedElsewhere?: readonly string[] | undefined;
   /** Where the cluster mounts file systems, which a passive node may therefore lack. */
   readonly mounted?: readonly string[] | undefined;
-  /** What the services' configuration includes from other places. */
+  /** What the services' configuration includes. */
   readonly included?: readonly string[] | undefined;
 }
 
@@ -92,7 +92,7 @@ export function clusterMountPoints(cib: Cib): string[] {
 /** Throws system errors. */
 export function namedOnHost(tables: TableRows, directory: string): string[] {
   const shared = { directory, paths: currentAttachments().map(({ path }) => path), isAttached: true };
-  return hostFiles(tables, shared)
+  return hostFiles(tables, shared, [])
     .named.map(({ path }) => path)
     .sort();
 }

@@ -113,10 +113,10 @@ export async function outsidePlaces(
   return [...named, ...linked];
 }
 
-/** Missing files are left to `missingFiles`. Throws system errors. */
-export function hostFiles(tables: TableRows, shared: SharedData): HostFiles {
+/** Missing files are left to `missingFiles`, and those below `alike` are left out. Throws system errors. */
+export function hostFiles(tables: TableRows, shared: SharedData, alike = packaged): HostFiles {
   const enabled = Object.fromEntries(Object.keys(tables).map((table) => [table, enabledRows(tables, table)]));
-  const onHost = hostPathFinder(shared);
+  const onHost = hostPathFinder(shared, alike);
   const named = new Map<string, OutsidePlace>();
   const synced = new Set<string>();
   for (const { path: name, namedBy, kind } of namedFiles(enabled, foreignMounts(shared.directory)).files) {
@@ -173,11 +173,11 @@ export function withFiles(places: readonly OutsidePlace[], files: readonly Outsi
 }
 
 /** Returns a function that gives a path back if only this host has it; for a link that leads out of the shared data, its target. */
-function hostPathFinder(shared: SharedData): (path: string) => string | undefined {
+function hostPathFinder(shared: SharedData, alike = packaged): (path: string) => string | undefined {
   const mounts = readMounts();
   const foreign = foreignMounts(shared.directory, mounts);
   const realOf = (path: string) => attempt(() => realPath(path, '/', foreign));
-  const everywhere = [shared.directory, ...shared.paths, ...followingPaths(), ...packaged, ...onEachHost];
+  const everywhere = [shared.directory, ...shared.paths, ...followingPaths(), ...alike, ...onEachHost];
   const inside = everywhere.flatMap((path) => [path, realOf(path) ?? path]);
   return (path) => {
     const real = realOf(path);

@@ -80,7 +80,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/drbd.md': ['drbdadm create-md'],
     'docs/guide/removal.md': ['xcatha-install --remove'],
   },
-  'unit/readiness/comparison tests it': {
-    'lib/readiness/comparison/file-findings.ts': ['rsync -ac'],
+  'unit/readiness/comparison/file-remedies runs it as printed': {
+    'lib/readiness/comparison/file-remedies.ts': ['rsync -acR', 'rsync -a --ignore-existing', 'rm …'],
   },
 };

@@ -2,6 +2,7 @@ import { test } from 'tap';
 import { type CheckFacts, exitCodeOf } from '../../../../lib/check/inspect';
 import { describeResults } from '../../../../lib/cli/check';
 import { pendingComparison } from '../../../../lib/readiness/comparison/checks';
+import { compareSection, pairOf } from '../../../../lib/readiness/comparison/pair';
 import { comparison, listing } from '../../check/reports';
 import { checked, goodFacts } from '../../check/samples';
 
@@ -86,26 +87,55 @@ test('the advice distinguishes a file missing on the active node from one missin
   t.match(await advice({ '~alice/.xcat': 'c', ...bob }), /^while mn2 is active, [^;]*: give the user/);
   t.match(
     await advice({}),
-    /^after a failover, xcatd may refuse that user: .* on mn2: rsync -ac ~alice\/.xcat\/ mn1:~alice/,
+    /^after a failover, xcatd may refuse that user: .* on mn2: .* rsync -a --ignore-existing ~alice\/.xcat\/ 'mn1:~alice/,
   );
   t.match(await advice(bob), /^while mn2 is active, .*; after a failover, /);
 });
 
-test('a warning says which host changed the file last, and how to copy it', async (t) => {
+test('a warning says which host changed the file last', async (t) => {
   const changedAt = (time: number) =>
-    result(
-      'nodes-files',
-      comparison(withSection('services', { files: { '/etc/rsyslog.conf': ['x', time, "/srv/it's"] } })),
-    );
-  t.match(await changedAt(-1), {
-    evidence: '/etc/rsyslog.conf differs on mn1 (changed last on mn2)',
-    advice:
-      /differently: on mn2: rsync -acR --no-implied-dirs \/etc\/rsyslog.conf mn1:\/; if the difference is intended/,
-  });
-  t.match(await changedAt(1), {
-    evidence: '(changed last on mn1)',
-    advice: `to keep the version of mn2, on mn2: rsync -acR --no-implied-dirs /etc/rsyslog.conf mn1:/; to keep the version of mn1, on mn1: rsync -acR --no-implied-dirs /etc/rsyslog.conf '/srv/it'\\''s' mn2:/`,
-  });
+    result('nodes-files', comparison(withSection('services', { files: { '/etc/rsyslog.conf': ['x', time] } })));
+  t.match((await changedAt(-1)).evidence, '/etc/rsyslog.conf differs on mn1 (changed last on mn2)');
+  t.match((await changedAt(1)).evidence, '(changed last on mn1)');
+});
+
+test('a host with release 0.5.0 is compared as far as it lists, and no file of its is copied or replaced', async (t) => {
+  const earlier = (digests: object) => {
+    const { local, ...sections } = listing({}, digests).sections;
+    return comparison({ sections, namingHosts: undefined });
+  };
+  const own = listing({}, { local: { '/root/.bashrc': 'a' } });
+  t.same(
+    await alarms(earlier({ xcat: { '/opt/xcat/lib/perl/xCAT_plugin/site.pm': 'b', '/opt/xcat/probe/link': 'a' } })),
+    [],
+  );
+  t.match(
+    (await result('nodes-other-files', { known: { ...earlier({}).known, own } })).evidence,
+    /^not all were compared: on mn1, an earlier release/,
+  );
+  const advice = async (services: object) => (await result('nodes-files', earlier({ services }))).advice;
+  t.match(await advice({ '/etc/rsyslog.conf': 'x' }), /^(?!.*rsync).*diff -u/);
+  t.match(await advice({}), /rsync .* mn1:\//);
+});
+
+test('the names that one host lacks are looked at a fixed number of times, however many directories it lacks', async (t) => {
+  const names = Array.from({ length: 2000 }, (_, at) => `/srv/sync/${at}`);
+  const files = Object.fromEntries(names.map((name) => [`${name}/a`, ['x', 0]]));
+  const directories = Object.fromEntries([...names, '/srv/sync/1x'].map((name) => [name, 0o755]));
+  const [own, other] = [listing(withSection('synclists', { files, directories })), listing()];
+  const { startsWith } = String.prototype;
+  let tests = 0;
+  String.prototype.startsWith = function (...given) {
+    tests++;
+    return startsWith.apply(this, given);
+  };
+  const found = compareSection(pairOf({ ...own, node: 'mn2' }, { ...other, node: 'mn1' }, 'mn2'), 'synclists');
+  String.prototype.startsWith = startsWith;
+  t.ok(tests < 20 * names.length, `${tests} tests of a prefix`);
+  t.same(
+    found.directories.map(({ name }) => name),
+    ['/srv/sync/1x'],
+  );
 });
 
 test('a difference that either host lists as intended is not reported, and no other is excused', async (t) => {

@@ -5,7 +5,7 @@ import { parseCib } from '../../../../lib/pacemaker/cib';
 import { comparisons, findingsOf } from '../../../../lib/readiness/comparison/comparisons';
 import { measure } from '../../../../lib/readiness/comparison/measure';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
-import { clusterMountPoints, networksIn } from '../../../../lib/readiness/comparison/scope';
+import { clusterMountPoints, namedOnHost, networksIn } from '../../../../lib/readiness/comparison/scope';
 import { findingText } from '../../../../lib/site/finding';
 import { key, listed, minute, onHost } from './hosts';
 
@@ -13,6 +13,10 @@ interface Preparation {
   /** What the synclists name. */
   readonly sources?: readonly string[];
   readonly mounted?: readonly string[];
+  /** What the other tables name. */
+  readonly named?: readonly string[];
+  /** The files of a package that both hosts have. */
+  readonly packaged?: string;
   readonly onFirst?: () => void;
   readonly onSecond?: () => void;
 }
@@ -22,16 +26,21 @@ async function findings(
   t: Test,
   first: object,
   second: object,
-  { sources = [], mounted, onFirst, onSecond }: Preparation = {},
+  { sources = [], named = [], packaged, mounted, onFirst, onSecond }: Preparation = {},
 ) {
-  const tables = { sources, named: [], users: [], networks: [], connected: [] };
-  const list = (node: string, files: object, scope, prepare?: () => void) =>
-    onHost(t, node, { files }, async () => {
+  const rpm = () => `installed xCAT 2.17-1\n${packaged.replace(/\s*(\S+)/g, ' $1\n')}`;
+  const software = packaged ? { '/usr/bin/rpm': '' } : {};
+  const tables = { sources, named, users: [], networks: [], connected: [] };
+  const list = (node: string, files: object, scope, prepare?: () => void, ignoredByOthers = []) =>
+    onHost(t, node, { files: { ...files, ...software }, programs: { rpm } }, async () => {
       prepare?.();
-      return { ...(await measure({ isActive: node === 'mn1', scope }, key, {}, minute())).listing, node };
+      return {
+        ...(await measure({ isActive: node === 'mn1', scope, ignoredByOthers }, key, {}, minute())).listing,
+        node,
+      };
     });
   const own = await list('mn1', first, { shared: ['/install'], following: [], setUpAt: 0, tables, mounted }, onFirst);
-  return findingsOf(comparisons, pairOf(own, await list('mn2', second, own.scope, onSecond), 'mn1'));
+  return findingsOf(comparisons, pairOf(own, await list('mn2', second, own.scope, onSecond, own.ignored), 'mn1'));
 }
 
 async function reported(...given: Parameters<typeof findings>): Promise<string[]> {
@@ -40,6 +49,7 @@ async function reported(...given: Parameters<typeof findings>): Promise<string[]
     .map(({ severity, evidence }) => `${severity}: ${evidence.replace(/ \(changed last on mn.\)/g, '')}`);
 }
 
+const version = '/opt/xcat/lib/perl/xCAT/Version.pm';
 const filled = (names: string, text: string) => Object.fromEntries(names.split(/\s+/).map((name) => [name, text]));
 
 test('an edit below /opt/xcat or of a service is a warning, and any other one a note', async (t) => {
@@ -60,6 +70,99 @@ test('two honest hosts have no difference', async (t) => {
     /etc/httpd/conf.d/ssl.conf.rpmnew /etc/rsyslog.conf.XCATORIG`;
   const first = { ...filled(own, 'one'), ...filled(onlyActive, 'x'), '/etc/exports': '/install *(rw)' };
   t.same(await reported(t, first, filled(own, 'two')), []);
+});
+
+test('a file that nothing owns, names or loads is only a note', async (t) => {
+  // What xcatprobe, an upgrade of the rpms, xCAT's installation of the host, and an administrator leave.
+  const left = `/opt/xcat/probe/subcmds/bin/switchprobe /opt/xcat/share/xcat/install/sles/sles /opt/xcat/xcatdsklspost
+    /opt/xcat/xcatpostinit1 /opt/xcat/lib/perl/xCAT_plugin/dhcp.pm.20240101 /etc/httpd/conf/httpd.conf.20240101 /etc/httpd/conf/old.conf
+    /etc/httpd/conf.d/a.conf.off /etc/apache2/apache2-old.conf /etc/profile.d/xcat.sh.1 /etc/ssh/sshd_config.d/README`.split(
+    /\s+/,
+  );
+  for (const path of left)
+    for (const [first, second, host] of [
+      [{ [path]: 'Include /srv/gone', '/srv/gone': '' }, {}, 'mn1'],
+      [{}, { [path]: '' }, 'mn2'],
+    ])
+      t.same(await reported(t, first, second), [`ok: files only on ${host}: ${path}`]);
+  const [one, two] = ['one', 'two'].map((text) => ({ [version]: '', '/opt/xcat/xcatinstallpost': text }));
+  t.same(await reported(t, one, two, { packaged: version }), ['ok: files that differ: /opt/xcat/xcatinstallpost']);
+});
+
+test('a file that a package owns, a table or an include names, or a program loads is a warning, and named once', async (t) => {
+  const both = { [version]: '', '/etc/httpd/conf/httpd.conf': 'Include conf/extra/*.inc\nInclude conf.d/*.conf' };
+  const given = {
+    packaged: `${version} /opt/xcat/bin/lsdef /etc/httpd/conf/magic`,
+    named: ['/opt/xcat/share/site.tmpl'],
+  };
+  const paths =
+    `/opt/xcat/bin/lsdef /etc/httpd/conf/magic /opt/xcat/share/site.tmpl /etc/httpd/conf/extra/a.inc /etc/httpd/conf.d/a.conf
+    /opt/xcat/lib/perl/xCAT_plugin/site.pm /opt/xcat/lib/perl/Site/Helper.pm /etc/apache2/mods-enabled/ssl.load /etc/profile.d/xcat.sh
+    /etc/ssh/sshd_config.d/a.conf /etc/chrony/conf.d/a.conf /etc/sysconfig/xcat`.split(/\s+/);
+  for (const path of paths) {
+    t.same(await reported(t, { ...both, [path]: '' }, both, given), [`warning: ${path} is missing on mn2`]);
+    t.same(await reported(t, both, { ...both, [path]: '' }, given), [`warning: ${path} is missing on mn1`]);
+  }
+});
+
+test("the tables' files below /opt/xcat are in the scope, with what they include", async (t) => {
+  const files = { '/opt/xcat/share/a.tmpl': '#INCLUDE:/opt/xcat/share/post#', '/opt/xcat/share/post': '' };
+  const tables = { linuximage: [{ imagename: 'a', template: '/opt/xcat/share/a.tmpl' }] };
+  t.same(await onHost(t, 'mn1', { files }, async () => namedOnHost(tables, '/shared')), Object.keys(files));
+});
+
+test('the same link to a file of one host is no difference, unless that has the accounts', async (t) => {
+  const linked = (targets: string[]) => {
+    const [first, second] = ['one', 'two'].map((text) => filled(`${targets.join(' ')} /srv/image/etc/a`, text));
+    const [onFirst, onSecond] = [targets[0], targets.at(-1)].map((target) => () => {
+      fs.unlinkSync('/srv/image/etc/a');
+      fs.symlinkSync(target, '/srv/image/etc/a');
+    });
+    return reported(t, first, second, { named: ['/srv/image'], onFirst, onSecond });
+  };
+  t.same(await linked(['/etc/machine-id']), []);
+  for (const targets of [['/etc/shadow'], ['/srv/other'], ['/etc/machine-id', '/etc/hostid']])
+    t.same(await linked(targets), ['warning: /srv/image/etc/a differs on mn2']);
+});
+
+test("root's configuration and keys and /usr/local are a note, and what root's programs record is not", async (t) => {
+  const noted =
+    '/root/.bashrc /root/.ssh/config /root/.ssh/authorized_keys /root/bin/a /usr/local/sbin/b /root/.ssh/id_ed25519';
+  for (const path of noted.split(' '))
+    t.same(await reported(t, { [path]: '' }, {}), [`ok: files only on mn1: ${path.replace(/^\/(?=.*id_)/, '~')}`]);
+  const used =
+    '/root/.bash_history /root/.cache/a /root/.lesshst /root/.ssh/known_hosts /root/.ssh/id_rsa /root/rocky.iso';
+  t.same(await reported(t, filled(used, 'one'), filled(used, 'two')), []);
+});
+
+test('a line of /etc/xcatha.ignore that matches nothing on either host is a note', async (t) => {
+  const lines = '/etc/only1 /etc/only2* /etc/typo etc/only1 net.ipv4.ip_forward /install/tmp xCAT'.split(' ');
+  const ignore = { '/etc/xcatha.ignore': lines.join('\n') };
+  t.same(await reported(t, { ...ignore, '/etc/only1': '' }, { '/etc/only2': '' }, { packaged: version }), [
+    'ok: lines of /etc/xcatha.ignore that match nothing: /etc/typo and etc/only1',
+  ]);
+});
+
+test('too many files in /etc cost only the note, and the limit names the tree that has them', async (t) => {
+  const crowd = (directory: string) => () => {
+    // Each name leads to the same file, which is quicker than making them.
+    const { readdirSync, lstatSync } = fs;
+    const names = Array.from({ length: 62_000 }, (_, at) => `n${at}`);
+    const stats = Object.assign(lstatSync(`${directory}/n0`), { size: 0 });
+    fs.readdirSync = (path, ...rest) => (path === directory ? names : readdirSync(path, ...rest));
+    fs.lstatSync = (path, ...rest) => (path.startsWith(`${directory}/n`) ? stats : lstatSync(path, ...rest));
+  };
+  const found = (directory: string, ignore = {}) => {
+    const files = { [`${directory}/n0`]: '', '/srv/sync/a': '' };
+    const given = { sources: ['/srv/sync'], onFirst: crowd(directory), onSecond: crowd(directory) };
+    return reported(t, { ...files, ...ignore }, files, given);
+  };
+  t.match(await found('/etc/big'), {
+    length: 1,
+    0: /^ok: not all were compared: on mn1, the limit of 60000 files is reached at \/etc\/big\//,
+  });
+  t.match((await found('/opt/xcat/big'))[0], /^unknown: .* is reached at \/opt\/xcat\/big\//);
+  t.same(await found('/opt/xcat/big', { '/etc/xcatha.ignore': '/opt/xcat/big' }), []);
 });
 
 test("comments and layout do not count in a service's configuration, but do in quotes and in templates", async (t) => {
@@ -95,7 +198,7 @@ test("what a service's configuration includes is compared, wherever it is", asyn
     '/etc/chrony.conf': 'sourcedir /run/chrony-dhcp\nconfdir /srv/time',
   };
   const names =
-    '/srv/log/a.conf /srv/time/a.conf /srv/unused.conf /etc/pki/tls/private/localhost.key /run/chrony-dhcp/a';
+    '/srv/log/a.conf /srv/time/a.conf /srv/time/a.conf.1 /srv/unused.conf /etc/pki/tls/private/localhost.key /run/chrony-dhcp/a';
   t.same(await reported(t, { ...both, ...filled(names, 'x'), '/srv/tls/a b.crt': '' }, both), [
     'warning: /srv/log/a.conf is missing on mn2, /srv/time/a.conf is missing on mn2, /srv/tls/a b.crt is missing on mn2',
   ]);
@@ -125,8 +228,8 @@ test("a directory's mode counts, and an empty directory only as a synclist's sou
     found.filter(({ severity }) => severity === 'warning').map((one) => findingText(one)),
     {
       length: 2,
-      0: /^\/srv\/sync\/new\/b is missing on mn2, the directory \/srv\/sync\/empty is missing on mn2: .*on mn2: install -d -m 00755 /,
-      1: /^\/opt\/xcat\/share has mode 755 on mn1 and 700 on mn2: .*on mn2: install -d -m 00755 \/opt\/xcat\/share;/,
+      0: /^\/srv\/sync\/new\/b is missing on mn2, the directory \/srv\/sync\/empty is missing on mn2: .*on mn2: .* install -d -m 00755 /,
+      1: /^\/opt\/xcat\/share has mode 755 on mn1 and 700 on mn2: .*on mn2: .* install -d -m 00755 \/opt\/xcat\/share;/,
     },
   );
 });
@@ -164,7 +267,7 @@ test("a site's certificate is compared like its key, and the stock ones are not"
 });
 
 test('odd names are compared and shown safely, and a file above the limit is counted', async (t) => {
-  t.same(await reported(t, { '/opt/xcat/a\nb': '', '/opt/xcat/rh-/c': '' }, {}), [
+  t.same(await reported(t, { '/opt/xcat/a\nb': '', '/opt/xcat/rh-/c': '' }, {}, { named: ['/opt/xcat'] }), [
     'warning: "/opt/xcat/a\\nb" is missing on mn2, /opt/xcat/rh-/c is missing on mn2',
   ]);
   const grow = () => fs.truncateSync('/opt/xcat/big', 2 ** 27);
@@ -186,7 +289,7 @@ test('/etc/xcatha.ignore may have comments, CRLF and a final slash', async (t) =
   const second = {
     '/etc/xcatha.ignore': '\uFEFF# intended\r\n\r\n /etc/rsyslog.d/*.conf  # why\r\n/opt/xcat/ours/\r\n',
   };
-  t.same(await reported(t, first, second), ['warning: /opt/xcat/ours2 is missing on mn2']);
+  t.same(await reported(t, first, second), ['ok: files only on mn1: /opt/xcat/ours2']);
 });
 
 test('a round in which nothing has changed reads no file, and does not ask the package manager', async (t) => {

@@ -53,6 +53,41 @@ test('a listing that is too long says which files it leaves out', async (t) => {
   t.same(received.sections.xcat, listing().sections.xcat);
 });
 
+test('a listing that is too long leaves out the notes first', async (t) => {
+  const [{ synclists }, { synclists: other }] = [6000, 5000].map(
+    (count) => withFiles(count, () => `/${randomBytes(150).toString('hex')}`).sections,
+  );
+  await published(t, listing({ sections: { ...listing().sections, synclists, other } }));
+  const [{ listing: received }] = await readPeers(cluster, key, minute());
+  t.same([received.sections.synclists.gap, received.sections.other.files], [undefined, {}]);
+});
+
+test("a host does not list what the other host's ignore file names, for as long as it does", async (t) => {
+  const { on } = attributeStore();
+  const files = { ...setUp, ...authkey, '/etc/big/a': '' };
+  const ignoreOnFirst = (ignored: string[]) =>
+    onHost(
+      t,
+      'mn1',
+      {
+        files: { ...files, '/etc/xcatha.ignore': ignored.join(), '/proc/sys/kernel/random/boot_id': 'other' },
+        programs: { attrd_updater: on('mn1') },
+      },
+      () => refreshReport(),
+    );
+  const isListed = () =>
+    onHost(
+      t,
+      'mn2',
+      { files, programs: { attrd_updater: on('mn2') } },
+      async () => '/etc/big/a' in (await refreshReport()).sections.other.files,
+    );
+  await ignoreOnFirst(['/etc/big']);
+  t.equal(await isListed(), false);
+  await ignoreOnFirst([]);
+  t.equal(await isListed(), true);
+});
+
 test('without the key a report cannot be read, and a changed one is not believed', async (t) => {
   const values = await published(t, listing());
   t.same(await readPeers(cluster, Buffer.alloc(32, 2), minute()), [{ node: 'mn1', obstacle: 'other-key' }]);
@@ -90,7 +125,7 @@ test('the timer publishes only a change, and meets a demand at once', async (t) 
 /** The plan of mn2, after mn1 has reported. Both have `secret`. */
 async function planWith(t: Test, secret: object) {
   const { on } = attributeStore();
-  const files = { ...setUp, ...secret, '/opt/xcat/a.tmpl': '', '/etc/motd': '' };
+  const files = { ...setUp, ...secret, '/etc/rsyslog.conf': '', '/etc/motd': '' };
   await onHost(t, 'mn1', { files, programs: { attrd_updater: on('mn1') } }, () => refreshReport());
   return onHost(t, 'mn2', { files: secret, programs: { attrd_updater: on('mn2') } }, () =>
     comparisonForPlan({ ...cluster, directory: '/shared', shared: ['/install'], isLater: true }),
@@ -100,7 +135,7 @@ async function planWith(t: Test, secret: object) {
 test("the second host's plan has the differences, with corosync's key or with the shared data", async (t) => {
   for (const secret of [authkey, { '/shared/etc/xcat/ca/private/ca-key.pem': 'of xCAT' }])
     t.match(await planWith(t, secret), {
-      warnings: [/^\/opt\/xcat\/a\.tmpl is missing on mn2: .* on mn1: rsync/],
+      warnings: [/^\/etc\/rsyslog\.conf is missing on mn2:\n.* on mn1:\n +if .* rsync .* fi\n/s],
       notes: [/^files only on mn1: \/etc\/motd/, /tables name is not compared yet/],
     });
 });

@@ -1,0 +1,239 @@
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type Test, test } from 'tap';
+import { remedyLines } from '../../../../lib/cluster/remedy';
+import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
+import { measure } from '../../../../lib/readiness/comparison/measure';
+import { pairOf } from '../../../../lib/readiness/comparison/pair';
+import { key, minute, onHost } from './hosts';
+
+// The commands run as printed, with the real shell and rsync. Each host has its tree below a root of its own. While a command runs on a
+// host, that tree is at `top`, and the stand-in for ssh leads to the other one.
+
+const ssh = `#!/bin/sh
+[ "$1" = -n ] && shift && exec </dev/null
+[ -z "$DOWN" ] && [ "$1" != "$NODE" ] || exit 255
+root=$HOSTS/$1; shift
+exec sh -c "$(printf '%s' "$*" | sed -e "s|$HOSTS/top|$root&|g" -e "/^rsync --server/s| /\\$| $root/|")"
+`;
+const nodes = ['mn1', 'mn2'];
+const corosync = `nodelist {\n${nodes.map((node) => `node {\nname: ${node}\n}\n`).join('')}}\n`;
+
+/** Texts by name. `-> TARGET` is a link, and a number the mode of a directory. */
+type Tree = Readonly<Record<string, string | number>>;
+
+async function pair(
+  t: Test,
+  first: Tree,
+  second: Tree,
+  { versions = ['1', '1'], source = '', isForTakeover = false } = {},
+) {
+  const base = t.testdir({ bin: {}, mn1: {}, mn2: {} });
+  const top = join(base, 'top');
+  const at = (node: string, name = '') => join(base, node, top, name);
+  for (const [name, text] of Object.entries({ ssh, crm_node: '#!/bin/sh\necho $NODE\n' }))
+    fs.writeFileSync(join(base, 'bin', name), text, { mode: 0o755 });
+  for (const [index, node] of nodes.entries()) {
+    fs.mkdirSync(at(node), { recursive: true });
+    for (const [name, value] of Object.entries([first, second][index])) {
+      const path = at(node, name);
+      fs.mkdirSync(typeof value === 'number' ? path : dirname(path), { recursive: true });
+      if (typeof value === 'number') fs.chmodSync(path, value);
+      else if (value.startsWith('-> ')) fs.symlinkSync(value.slice(3), path);
+      else fs.writeFileSync(path, value);
+      fs.lutimesSync(path, 0, [1000, 2000.25][index]);
+    }
+  }
+  const on = async <T>(node: string, work: () => T | Promise<T>): Promise<T> => {
+    fs.renameSync(at(node), top);
+    return Promise.resolve()
+      .then(work)
+      .finally(() => fs.renameSync(top, at(node)));
+  };
+  const tables = { sources: [join(top, source)], named: [], users: [], networks: [], connected: [] };
+  const scope = { shared: [], following: [], setUpAt: 0, tables };
+  const list = (node: string) => {
+    const rpm = () => `installed httpd ${versions[nodes.indexOf(node)]}\n ${top}/packaged\n`;
+    const files = { '/etc/corosync/corosync.conf': corosync, '/usr/bin/rpm': '', '/etc/machine-id': node.repeat(2) };
+    const work = async () => ({
+      ...(await measure({ isActive: node === 'mn1', scope }, key, {}, minute())).listing,
+      node,
+    });
+    return on(node, () => onHost(t, node, { files, programs: { rpm } }, work));
+  };
+  const compare = async () => synclistFinding(pairOf(await list('mn1'), await list('mn2'), 'mn1', isForTakeover));
+  const lines = remedyLines((await compare()).remedy ?? '');
+  const run = (node: string, command: string, more = {}) => {
+    const env = { PATH: `${base}/bin:${process.env.PATH}`, HOSTS: base, NODE: node, ...more };
+    return on(node, () => spawnSync('sh', ['-c', command], { env, encoding: 'utf8' }));
+  };
+  /** The command after the line that matches, and the node that this line names. */
+  const choice = (text: RegExp) => {
+    const index = lines.findIndex((line) => text.test(line));
+    return { node: /on (mn\d):$/.exec(lines[index])[1], command: lines[index + 1] };
+  };
+  const state = () =>
+    spawnSync('find', [...nodes, '!', '-type', 'd', '-printf', '%p %m %s %T@ %l\n', '-o', '-printf', '%p %m\n'], {
+      cwd: base,
+      encoding: 'utf8',
+    }).stdout;
+  const refuses = async (node: string, command: string, why: string, more = {}) => {
+    const before = state();
+    t.match(await run(node, command, more), { status: 1, stdout: /^not done: / }, why);
+    t.equal(state(), before, 'nothing has changed');
+  };
+  return { at, lines, text: lines.join('\n'), compare, run, choice, refuses };
+}
+
+const awkward = `it's a "$(touch x)" *.conf; \\ ! -ä`;
+
+for (const [what, first, second, wanted, kept] of [
+  ['a copy of a differing file', { [awkward]: 'one' }, { [awkward]: 'second' }, /copy it to mn2/, 'one'],
+  ['the opposite copy', { [awkward]: 'one' }, { [awkward]: 'second' }, /copy it to mn1/, 'second'],
+  ['a copy of a file that the active node lacks', {}, { [awkward]: 'second' }, /copy it to mn1/, 'second'],
+  ['a removal on the passive node', {}, { [awkward]: 'second' }, /remove it, on mn2/, undefined],
+  ['a removal on the active node', { [awkward]: 'one' }, {}, /remove it, on mn1/, undefined],
+] as const) {
+  test(`${what} is made once, on its host, and no other choice acts after it`, async (t) => {
+    const { at, lines, compare, run, choice, refuses } = await pair(t, first, second);
+    const { node, command } = choice(wanted);
+    await refuses(
+      nodes.find((one) => one !== node),
+      command,
+      'on the other host',
+    );
+    await refuses(node, command, 'while the other host is down', { DOWN: '1' });
+    t.match(await run(node, command), { status: 0, stderr: /^$/ });
+    const texts = nodes.map((one) =>
+      fs.existsSync(at(one, awkward)) ? fs.readFileSync(at(one, awkward), 'utf8') : undefined,
+    );
+    t.strictSame(texts, [kept, kept]);
+    t.equal((await compare()).severity, 'ok');
+    const acting = lines.filter((line) => / then (rsync|rm) /.test(line));
+    t.equal(acting.length, 2);
+    for (const line of acting) for (const one of nodes) await refuses(one, line, 'afterwards');
+  });
+
+  test(`${what} is refused if either host has changed the file since`, async (t) => {
+    for (const changed of nodes)
+      await t.test(changed, async (t) => {
+        const { at, choice, refuses } = await pair(t, first, second);
+        fs.writeFileSync(at(changed, awkward), 'later');
+        // On mn2 this is within the same second.
+        fs.utimesSync(at(changed, awkward), 0, 2000.5);
+        await refuses(choice(wanted).node, choice(wanted).command, 'refused');
+      });
+  });
+}
+
+test('the first command shows the difference, and not on the other host', async (t) => {
+  for (const [first, shown] of [
+    [{ [awkward]: 'one\n' }, /^(-rw.*\n){2}.*^-one\n\+two$/ms],
+    [{}, /^-rw.*^\+two$/ms],
+  ] as const)
+    await t.test('shown', async (t) => {
+      const { lines, run, choice, refuses } = await pair(t, first, { [awkward]: 'two\n' });
+      const { node, command } = choice(/to see how/);
+      t.equal(lines[1], command);
+      t.match(await run(node, command), { stdout: shown, stderr: /^$/ });
+      await refuses(
+        nodes.find((one) => one !== node),
+        command,
+        'on the other host',
+      );
+    });
+});
+
+test('a site that only one host has enabled is disabled, or enabled, and its file stays as it is on each', async (t) => {
+  for (const wanted of [/remove it/, /copy it to mn1/])
+    await t.test(String(wanted), async (t) => {
+      const second = { 'available/a': 'second', 'enabled/a': '-> ../available/a' };
+      const { at, run, choice } = await pair(
+        t,
+        { 'available/a': 'one', enabled: 0o755 },
+        { enabled: 0o755, ...second },
+        { source: 'enabled' },
+      );
+      t.equal((await run('mn2', choice(wanted).command)).status, 0);
+      t.same(
+        nodes.map((node) => fs.existsSync(at(node, 'enabled/a'))),
+        nodes.map(() => wanted.test('copy it to mn1')),
+      );
+      t.same(
+        nodes.map((node) => fs.readFileSync(at(node, 'available/a'), 'utf8')),
+        ['one', 'second'],
+      );
+    });
+});
+
+test('of a link on both hosts, only the file that was compared is replaced', async (t) => {
+  const [first, second] = ['one', 'second'].map((text) => ({ 'to/a': `${text} a`, 'to/b': `${text} b` }));
+  const links = (b: string) => ({ 'in/same': '-> ../to/a', 'in/other': `-> ../to/${b}` });
+  const { at, lines, run, compare } = await pair(
+    t,
+    { ...first, ...links('b') },
+    { ...second, 'to/c': 'c', ...links('c') },
+    { source: 'in' },
+  );
+  for (const line of lines.filter((one) => one.includes(' mn2:/'))) t.equal((await run('mn1', line)).status, 0);
+  t.equal((await compare()).severity, 'ok');
+  t.same(
+    ['a', 'b', 'c'].map((name) => fs.readFileSync(at('mn2', `to/${name}`), 'utf8')),
+    ['one a', 'second b', 'c'],
+  );
+});
+
+test("a directory gets either host's state, once, and is not removed with files in it", async (t) => {
+  const { at, run, choice, refuses, compare } = await pair(t, { [awkward]: 0o750, empty: 0o755 }, { [awkward]: 0o700 });
+  const [mode, removal] = [choice(/ä as on mn2/), choice(/empty as on mn2/)];
+  for (const { command } of [mode, removal]) await refuses('mn2', command, 'on the other host');
+  fs.writeFileSync(at('mn1', 'empty/new'), '');
+  t.equal((await run('mn1', removal.command)).status, 1);
+  fs.rmSync(at('mn1', 'empty/new'));
+  t.equal((await run('mn1', mode.command)).status, 0);
+  await refuses('mn1', mode.command, 'a second time');
+  t.equal((await run('mn2', choice(/empty as on mn1/).command)).status, 0);
+  t.equal((await compare()).severity, 'ok');
+});
+
+test('what belongs to one host is not copied in either direction', async (t) => {
+  const ofHost = ['ListenAddress 10.0.0.1:22', 'peer MN2.cluster', 'ServerName mn1-ib'];
+  const cases = [
+    ...ofHost.flatMap((text) => [
+      [{ 'in/a': text }, { 'in/a': '' }],
+      [{ in: 0o755 }, { 'in/a': text }],
+    ]),
+    [{ 'in/a': '-> ../b', b: ofHost[0] }, { 'in/a': '' }],
+    [{ 'in/a': '-> /etc/machine-id' }, { 'in/a': '' }],
+  ];
+  for (const [first, second] of cases)
+    await t.test(JSON.stringify([first, second]), async (t) => {
+      const { text } = await pair(t, first, second, { source: 'in' });
+      t.match(text, /diff -u.*do not copy it/s);
+      t.notMatch(text, 'rsync');
+    });
+  const { text } = await pair(t, { a: 'server 10.0.0.10 110.0.0.1 127.0.0.1 mn10 column1' }, { a: '' });
+  t.match(text, 'rsync', 'similar names and addresses do not count');
+});
+
+test('for a packaged file, the same version is advised, and a copy only if the hosts have that', async (t) => {
+  for (const [versions, advice] of [
+    [['1', '2'], /^(?!.*rsync).*install the same version of httpd on all nodes: mn1 has 1, and mn2 has 2/s],
+    [['2', '2'], /^(?!.*same version).*rsync/s],
+  ] as const)
+    await t.test(versions.join(), async (t) => {
+      t.match((await pair(t, { packaged: 'one' }, { packaged: 'two' }, { versions })).text, advice);
+    });
+});
+
+test('a name with a line end gets no command', async (t) => {
+  t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 1, 0: /rename the files/ });
+});
+
+test('a verdict refers to check for the commands', async (t) => {
+  t.match((await pair(t, { a: '' }, {}, { isForTakeover: true })).lines, {
+    length: 1,
+    0: /xcatha-setup check gives the commands/,
+  });
+});
