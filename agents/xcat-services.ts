@@ -1,6 +1,6 @@
 import { hasStalled, stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
-import { succeeds } from '../lib/ocf/failure';
+import { type Problem, succeeds } from '../lib/ocf/failure';
 import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
@@ -108,7 +108,7 @@ export const agent: Agent<typeof parameters> = {
 async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/services/actions/resource-start.js');
   requireSharedData(context.log);
-  const startup = await steps.prepareStart(values, context);
+  const startup = await steps.prepareStart(values, context, () => whyDatabaseWaits(values.database, context));
   const isConfigPending = await steps.startServices(startup);
   await steps.generateMissingConfig(startup, isConfigPending);
   await steps.finishStart(startup);
@@ -131,15 +131,18 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     expected: () => monitoredState(recallRunning(context.instance) ?? state, asked, values.database),
     asked,
     critical: values.critical,
-    isDatabaseSilent: () => isDatabaseSilent(values.database, context),
+    whyDatabaseWaits: () => whyDatabaseWaits(values.database, context),
   };
   return monitorServices(watch, context);
 }
 
-/** Whether the database is unresponsive, which would explain why xcatd does not answer. */
-async function isDatabaseSilent(engine: DatabaseEngine, { deadline, log }: ActionContext): Promise<boolean> {
+/** The state of the database that would explain why xcatd does not answer, if any. */
+async function whyDatabaseWaits(
+  engine: DatabaseEngine,
+  { deadline, log }: ActionContext,
+): Promise<Problem | undefined> {
   const { databaseFor } = await import('../lib/database/engines.js');
-  return (await databaseFor(engine).whyWaiting({ deadline, log, statementTimeoutMs: 2000 }))?.id === 'xcatd-waits';
+  return databaseFor(engine).whyWaiting({ deadline, log, statementTimeoutMs: 2000 });
 }
 
 /** Whether the database server is gone, stopped, or has been found hung. One that is only slow is not. */

@@ -105,6 +105,7 @@ const table = {
   'services-failed': transient,
   'service-down': { ...transient, cause: 'host or configuration' },
   'service-hung': transient,
+  'service-waits': degraded,
   'service-degraded': degraded,
   'services-stay': transient,
   'unit-start': { ...transient, cause: 'host or configuration' },

@@ -1,5 +1,7 @@
+import { withoutChildren, workDone } from '../host/programs/processes';
+import { unitProcesses } from '../host/programs/unit-processes';
 import type { Deadline } from '../ocf/deadline';
-import type { Failure } from '../ocf/failure';
+import { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { conserver, goconserver } from './consoles';
 import { dhcpd } from './dhcp/dhcpd';
@@ -26,14 +28,30 @@ export function unitsOf(name: ServiceName): string[] {
   return catalogue[name].units();
 }
 
-/** Sends the service's own request, if it has one and the address of the management node is known. */
+/**
+ * Sends the service's own request, if it has one and the address of the management node is known. Returns the problem, if any. Without
+ * `limitMs` it waits for as long as the service makes progress, and silence at the deadline is only `service-waits`.
+ */
 export async function askService(
   name: ServiceName,
   site: SiteTable,
   deadline: Deadline,
   limitMs?: number,
 ): Promise<Failure | undefined> {
-  return site.master === '' ? undefined : catalogue[name].ask?.(site, deadline, limitMs);
+  const { ask, hungReason = 'service-hung' } = catalogue[name];
+  if (site.master === '' || !ask) return undefined;
+  if (limitMs !== undefined) return ask(site, deadline.within(limitMs));
+  const { awaitAnswer, sustainedWork } = await import('../xcat/await-answer.js');
+  const isWorking = sustainedWork(workDone);
+  const sample = () => {
+    const pids = unitsOf(name).flatMap(unitProcesses);
+    // Only a new main process is a restart: the web server replaces its children all the time.
+    return { progress: withoutChildren(pids).join(), isWorking: isWorking(pids) };
+  };
+  const daemon = { name, sample, reasons: { waits: 'service-waits', hung: hungReason } } as const;
+  return awaitAnswer(daemon, (later) => ask(site, later), deadline).catch((error: unknown) =>
+    error instanceof Failure ? error : Promise.reject(error),
+  );
 }
 
 /** Whether a service belongs to the management node, so that only the cluster starts it and it is disabled at boot. */

@@ -17,6 +17,7 @@ export const http: Service = {
   stopsAtOnce: true,
   servesBootFiles: true,
   ask: installProblem,
+  hungReason: 'http-install',
 };
 
 /** Where the packages put xCAT's part of the web server's configuration. */
@@ -32,7 +33,7 @@ async function installProblem(
   deadline: Deadline,
 ): Promise<Failure | undefined> {
   if (!configurations.some((file) => existsSync(file))) return undefined;
-  const status = await askWebServer(master, httpPort, '/install/', deadline);
+  const status = await askWebServer(master, httpPort, '/install/', deadline, deadline.remaining());
   if (status !== undefined && (status < 400 || status === 403)) return undefined;
   const answer = status === undefined ? 'does not answer' : `answers with status ${status}`;
   return new Failure('http-install', `http: the web server at ${master} ${answer} for /install/`);

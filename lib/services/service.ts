@@ -5,6 +5,7 @@ import { selfCommand } from '../host/programs/self';
 import type { UnitDefinition } from '../host/programs/unit-definition';
 import { hasUnitFile, installedUnit } from '../host/programs/unit-files';
 import type { Deadline } from '../ocf/deadline';
+import type { ReasonId } from '../ocf/exit-reasons';
 import type { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { type Distribution, type UnitNames, unitNames } from '../xcat/distribution';
@@ -76,8 +77,10 @@ export interface Service {
   readonly isStarting?: (at: number) => boolean;
   /** An additional health check that reads only local files. */
   readonly problem?: () => Failure | undefined;
-  /** Sends a request to a service whose processes and ports look healthy, waiting up to `limitMs`. Returns the problem, if any. */
-  readonly ask?: (site: SiteTable, deadline: Deadline, limitMs?: number) => Promise<Failure | undefined>;
+  /** Sends a request to a service whose processes and ports look healthy, and waits until the deadline. Returns the problem, if any. */
+  readonly ask?: (site: SiteTable, deadline: Deadline) => Promise<Failure | undefined>;
+  /** The exit reason if it has stood still for too long without answering. The default is `service-hung`. */
+  readonly hungReason?: ReasonId;
 }
 
 /** Where a service keeps its data; a node has those of these paths that its distribution uses. */

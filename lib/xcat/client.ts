@@ -6,8 +6,9 @@ import { rememberStuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { knownName } from '../ocf/secrets';
-import { type Activity, ActivityWatch, forgetBlocked, mainProcesses } from './activity';
+import { mainProcesses, xcatdActivity } from './activity';
 import { attachedSet } from './attached';
+import { awaitAnswer } from './await-answer';
 
 const commandLimitMs = 15_000;
 
@@ -36,58 +37,22 @@ export async function make([command = '', ...args]: readonly string[], deadline:
   if (result.code !== 0) throw new Failure('make-failed', failureText(result));
 }
 
-/** xcatd counts as hung if it does no work for this long: `busy` with other requests, `idle` with only ours. */
-const standstillMs = { busy: 30_000, idle: 15_000 };
-/** A longer gap between two samples means that this process has stalled too, which says nothing about xcatd. */
-const longestSampleMs = 2000;
-/** A single call that keeps the database process for this long is an endless loop, in seconds. */
-const longestDatabaseCall = 3600;
-
-/** Whether an observation explains why a request waits. While the database process is blocked, no request can advance without it. */
-function isWorking({ blockedFor, isDatabaseWorking, isServing, isStarved }: Activity): boolean {
-  return blockedFor === undefined ? isServing || isStarved : isDatabaseWorking && blockedFor < longestDatabaseCall;
-}
+/** xcatd gives up a TLS handshake after this time. To the client, that looks like a refusal of its certificate. */
+const handshakeMs = 10_000;
 
 /**
- * Sends a request to xcatd, and waits while xcatd works, until the deadline. A request may have to wait for minutes behind others, or behind
- * a long call of the database (docs/xcat.md, section 2). @throws Failure `xcatd-hung`, `xcatd-busy`, `storage-*`.
+ * Sends a request to xcatd. It may have to wait for minutes behind others, or behind a long call of the database (docs/xcat.md, section 2).
+ * @throws Failure `xcatd-busy` at the deadline, `xcatd-hung`, `storage-*`.
  */
-async function ask(command: string, args: readonly string[], deadline: Deadline): Promise<CommandResult> {
-  const seconds = Math.round(deadline.remaining() / 1000);
-  const hung = new AbortController();
-  const watch = new ActivityWatch(command);
-  let lastWork: Activity | undefined;
-  let [stillMs, sampledAt] = [0, performance.now()];
-  const timer = setInterval(() => {
-    const activity = watch.sample();
-    stillMs += Math.min(performance.now() - sampledAt, longestSampleMs);
-    sampledAt = performance.now();
-    if (isWorking(activity)) [lastWork, stillMs] = [activity, 0];
-    if (stillMs > standstillMs[activity.requests > 1 ? 'busy' : 'idle']) hung.abort();
-  }, 1000);
-  try {
-    const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop: hung.signal });
-    if (!answer.timedOut && !hung.signal.aborted) {
-      if (answer.code === 0) forgetBlocked();
-      return answer;
-    }
-  } finally {
-    clearInterval(timer);
-    watch.end();
-  }
-  if (hung.signal.aborted) {
-    throw new Failure('xcatd-hung', 'xcatd does not answer a request: it hangs (its main process, or its database)');
-  }
-  if (lastWork) throw new Failure('xcatd-busy', busyText(lastWork));
-  const silence = `xcatd did not answer a request in the ${seconds} s that were left`;
-  throw new Failure('xcatd-hung', `${silence}: it hangs, or this host is overloaded`);
-}
-
-function busyText({ blockedFor, isServing, requests }: Activity): string {
-  const busy = (work: string) => `xcatd is busy with ${work}, and did not answer a request in time`;
-  if (blockedFor !== undefined) return `${busy('its database')}; is a large table being dumped or pruned?`;
-  if (isServing) return `${busy(`${requests} requests`)}; are consoles waiting for unreachable BMCs?`;
-  return 'our request to xcatd waited for a processor and ran out of time; is this host overloaded?';
+function ask(command: string, args: readonly string[], until: Deadline): Promise<CommandResult> {
+  const request = async (deadline: Deadline, stop: AbortSignal): Promise<CommandResult> => {
+    const handshake = Deadline.in(handshakeMs);
+    const answer = await xcat(command, args, { deadline, timeoutMs: deadline.remaining(), stop });
+    const mayBeSlowness = answer.code !== 0 && handshake.passed() && requestFailure(answer).id !== 'xcatd-denies';
+    return mayBeSlowness && !stop.aborted ? request(deadline, stop) : answer;
+  };
+  const reasons = { waits: 'xcatd-busy', hung: 'xcatd-hung' } as const;
+  return awaitAnswer({ name: 'xcatd', reasons, sample: xcatdActivity(command) }, request, until);
 }
 
 /** Exit codes of xCAT's clients (docs/xcat.md, section 2): they are errno values of the connection. */
@@ -283,7 +248,7 @@ export async function serviceNodes(deadline: Deadline): Promise<string[]> {
   const named = rows.filter(isEnabled).flatMap(({ node }) => node || []);
   if (named.length === 0) return [];
   // The table may name groups, which nodels expands.
-  const answer = await xcat('nodels', [named.join(',')], { deadline });
+  const answer = await ask('nodels', [named.join(',')], deadline);
   return answer.stdout.split('\n').filter((name) => /^[\w.-]+$/.test(name));
 }
 

@@ -72,14 +72,14 @@ export function listenersAmong(pids: readonly number[]): Listener[] {
   );
 }
 
-/** The path of a Unix socket on which one of these processes listens. */
-export function unixListenerOf(pids: readonly number[]): string | undefined {
+/** Whether clients are connected to a Unix socket on which one of these processes listens, or wait to be accepted there. */
+export function hasUnixClients(pids: readonly number[]): boolean {
   const open = new Set(pids.flatMap(openFiles).map(({ target }) => target));
   const table = attempt(() => readFileSync('/proc/net/unix', 'utf8')) ?? '';
-  // The flags of a listening socket, its type and state, its inode and its path.
-  return [...table.matchAll(/ 00010000 \S+ \S+ +(\d+) (\/.*)/g)].find(([, inode]) =>
-    open.has(`socket:[${inode}]`),
-  )?.[2];
+  // The flags of a listening socket, its type and state, its inode and its path. Each of its connections is listed with the same path.
+  return [...table.matchAll(/ 00010000 \S+ \S+ +(\d+) (\/.*)/g)].some(
+    ([, inode, path]) => open.has(`socket:[${inode}]`) && table.split(` ${path}\n`).length > 2,
+  );
 }
 
 /** The sockets that wait for clients, of both families, by the tables of /proc/net (proc(5)). */

@@ -2,6 +2,8 @@ import type { NetConnectOpts } from 'node:net';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf } from '../../ocf/failure';
 
+const retryMs = 1000;
+
 /** Whether a TCP port of an address accepts a connection within the time. */
 export async function acceptsConnections(address: string, port: number, limitMs: number): Promise<boolean> {
   return (await probeSocket({ host: address, port }, undefined, limitMs)) !== 'refused';
@@ -31,27 +33,12 @@ export async function probeSocket(
       else if (text !== '') socket.write(text);
     });
     socket.once('data', () => end('answers'));
-    socket.once('error', () => end(isConnected ? 'silent' : 'refused'));
-  });
-}
-
-/** Connects to a Unix socket, sends nothing, and waits until the server closes the connection. False if it fails, or on `stop`. */
-export async function closesConnection(path: string, stop: AbortSignal): Promise<boolean> {
-  const { connect } = await import('node:net');
-  if (stop.aborted) return false;
-  return new Promise((resolve) => {
-    const socket = connect({ path, allowHalfOpen: true }, () => socket.end());
-    const end = (isClosed: boolean) => {
-      stop.removeEventListener('abort', giveUp);
-      socket.destroy();
-      resolve(isClosed);
-    };
-    const giveUp = () => end(false);
-    stop.addEventListener('abort', giveUp);
-    socket.once('end', () => end(true));
-    // EAGAIN: its queue is full, so it is not accepting connections.
-    socket.once('error', (error) => errnoOf(error) === 'EAGAIN' || giveUp());
-    socket.resume();
+    socket.once('error', (error) => {
+      // EAGAIN: the queue of a Unix socket is full, because its server is not accepting connections.
+      if (errnoOf(error) !== 'EAGAIN') end(isConnected ? 'silent' : 'refused');
+      else if (limitMs <= retryMs) end('silent');
+      else setTimeout(() => resolve(probeSocket(where, text, limitMs - retryMs)), retryMs);
+    });
   });
 }
 
@@ -61,6 +48,7 @@ export async function askWebServer(
   port: number,
   path: string,
   deadline: Deadline,
+  limitMs = 3000,
 ): Promise<number | undefined> {
   const { request } = await import('node:http');
   return new Promise((resolve) => {
@@ -68,7 +56,7 @@ export async function askWebServer(
       answer.resume();
       resolve(answer.statusCode);
     });
-    question.setTimeout(deadline.limit(3000), () => question.destroy(new Error('too late')));
+    question.setTimeout(deadline.limit(limitMs), () => question.destroy(new Error('too late')));
     question.on('error', () => resolve(undefined));
     question.end();
   });

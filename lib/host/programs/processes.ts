@@ -37,11 +37,6 @@ export function isSuspended(pid: number): boolean {
   return ['T', 't'].includes(statFields(pid)?.[0] ?? '');
 }
 
-/** Whether a process is running or waiting for a processor. */
-export function isRunnable(pid: number): boolean {
-  return statFields(pid)?.[0] === 'R';
-}
-
 /** Whether a thread of a process is in one of these states: R runs or waits for a processor, and D waits for I/O. */
 export function hasThreadIn(pid: number, ...states: readonly ('R' | 'D')[]): boolean {
   return namesIn(`${pid}/task`).some((thread) =>

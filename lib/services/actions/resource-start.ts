@@ -4,7 +4,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { disableAtBoot } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { Failure, messageOf, type Problem } from '../../ocf/failure';
 import { openRoleState, restoreOrWarn } from '../../role-state/role-state';
 import { restoreRootKeys } from '../../role-state/root-keys';
 import { restoreHostsEntries } from '../../role-state/saved-hosts';
@@ -50,11 +50,12 @@ import { serviceContext } from './with-retries';
 
 // The steps of a start of xcat-services. start-service.ts has the start of a single service.
 
-/** How long a service waits for another whose start hangs: DHCP for a server of boot files, NFS for DNS, ms. */
+/** How long a service waits for another whose start hangs: DHCP for a server of boot files, NFS for DNS, any for xcatd, ms. */
 const otherServiceMs = 30_000;
 
 interface Startup extends StartConditions {
   readonly options: ServiceOptions;
+  readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
   readonly asked: RequestedServices;
   /** The resource's state before any service was touched. */
   readonly state: Running;
@@ -65,7 +66,11 @@ interface Startup extends StartConditions {
 }
 
 /** Chooses the services, and takes over their units for the cluster, unless that was done at boot. */
-export async function prepareStart(options: ServiceOptions, context: ActionContext): Promise<Startup> {
+export async function prepareStart(
+  options: ServiceOptions,
+  context: ActionContext,
+  whyDatabaseWaits: Startup['whyDatabaseWaits'],
+): Promise<Startup> {
   const { deadline, log, instance } = context;
   const roleState = await openRoleState(context.node, deadline);
   const known = running.recall(instance);
@@ -110,6 +115,7 @@ export async function prepareStart(options: ServiceOptions, context: ActionConte
   const retry = serviceContext(options, context);
   return {
     options,
+    whyDatabaseWaits,
     context,
     retry,
     roleState,
@@ -228,7 +234,7 @@ function hasXcatd({ state }: Startup): boolean {
 /** Reads the current site table if xcatd already runs. Returns undefined if it does not, as in a takeover. */
 async function currentSite(saved: SiteTable, context: ActionContext): Promise<SiteTable | undefined> {
   if (!xcatdIsUp(saved)) return undefined;
-  const told = await readSite(context.deadline).catch(() => undefined);
+  const told = await readSite(context.deadline.within(otherServiceMs)).catch(() => undefined);
   return told && (await cacheSiteTable(told, context)).site;
 }
 
@@ -339,6 +345,7 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   const [{ site: told, databaseHost }] = await Promise.all([
     startXcatd(options.database, startup.site, retry, {
       onUp: startConsoles,
+      whyDatabaseWaits: startup.whyDatabaseWaits,
       isExcused: (refusal) => excuseRefusal(refusal, startup),
     }),
     keys,

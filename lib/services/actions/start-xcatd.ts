@@ -2,8 +2,9 @@ import { listeningPorts } from '../../host/network/ports';
 import { killProcess } from '../../host/programs/processes';
 import { recentLines } from '../../host/programs/unit-log';
 import { startUnit, stopUnit } from '../../host/programs/units';
+import { endStandstill, stallTimeoutMs } from '../../host/standstill';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { attempt, Failure } from '../../ocf/failure';
+import { attempt, Failure, type Problem } from '../../ocf/failure';
 import { predatesSharedData } from '../../xcat/attached';
 import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, readTableFile, type SiteTable, siteOf } from '../../xcat/client';
@@ -18,6 +19,7 @@ interface StartEvents {
   readonly onUp: () => void;
   /** Decides whether the start succeeds although xcatd refuses the queries. */
   readonly isExcused: (refusal: Failure) => Promise<boolean>;
+  readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
 }
 
 /**
@@ -31,7 +33,10 @@ export async function startXcatd(
   context: ServiceContext,
   events: StartEvents,
 ): Promise<{ readonly site: SiteTable; readonly databaseHost: string | undefined }> {
-  const [inUse, site] = await runWithRetries('start xcatd', (deadline) => tryStart(saved, deadline, events), context);
+  // Each further try would take another `stall_timeout`, while the other node may do better.
+  const isFutile = async (error: unknown) => error instanceof Failure && error.id === 'xcatd-hung';
+  const work = () => tryStart(saved, context, events);
+  const [inUse, site] = await runWithRetries('start xcatd', work, { ...context, isFutile });
   const databaseHost = await hostInCfgloc(context.deadline);
   const problem = inUse && databaseProblem(inUse, { database, databaseHost });
   if (!problem) return { site, databaseHost };
@@ -46,8 +51,8 @@ async function hostInCfgloc(deadline: Deadline): Promise<string | undefined> {
 
 async function tryStart(
   saved: SiteTable,
-  deadline: Deadline,
-  { onUp, isExcused }: StartEvents,
+  { deadline, log }: ServiceContext,
+  { onUp, isExcused, whyDatabaseWaits }: StartEvents,
 ): Promise<readonly [DatabaseInUse | undefined, SiteTable]> {
   const there = xcatdProcesses();
   if (there.length === 0) requireFreePorts(saved);
@@ -56,8 +61,17 @@ async function tryStart(
     await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
   }
   const stopping = Math.min(xcatdStopTimeoutMs, deadline.remaining() / 3);
+  let lock: Failure | undefined;
+  // A restart cannot end a lock, so that is no standstill of xcatd.
+  const lookForLock = async () => {
+    const why = await whyDatabaseWaits();
+    if (why?.id === 'db-locked' && !lock) log.warning(`the start of xcatd waits: ${why.message}`);
+    lock = why?.id === 'db-locked' ? new Failure(why.id, why.message) : undefined;
+    if (lock) endStandstill('xcatd');
+  };
+  const lookout = setInterval(lookForLock, Math.min(10_000, stallTimeoutMs() / 2));
   try {
-    const patience = Math.min(300_000, Math.max(60_000, deadline.remaining() / 2));
+    const patience = Math.min(Math.max(300_000, stallTimeoutMs()), Math.max(60_000, deadline.remaining() / 2));
     const isUp = unblockXcatdStart(startUnit(xcatdUnit, deadline.reserving(stopping).within(patience)));
     await untilListening(saved.xcatdPort, isUp, deadline);
     onUp();
@@ -71,9 +85,11 @@ async function tryStart(
     const [answers] = await Promise.all([questions, isUp]);
     return answers;
   } catch (error) {
-    const reason = (await databaseWaitFailure(deadline)) ?? error;
+    const reason = lock ?? (await databaseWaitFailure(deadline)) ?? error;
     await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
     throw reason;
+  } finally {
+    clearInterval(lookout);
   }
 }
 

@@ -57,6 +57,7 @@ export const dhcpd: Service = {
   rivals: () => dhcpd.units(),
   companionUnits: kea.companionUnits,
   ask: hangProblem,
+  hungReason: 'dhcp-silent',
 };
 
 /**
@@ -101,18 +102,16 @@ export function dhcpUnits(backend: DhcpBackend): string[] {
 
 /** The OMAPI port, through which makedhcp talks to ISC dhcpd. The server sends a greeting on every connection. */
 const omapi = { host: '127.0.0.1', port: 7911 };
-/** While makedhcp adds thousands of hosts, ISC dhcpd waits for the disk at each of them. */
-const answerMs = 30_000;
 
 /** Queries both DHCP servers on the control ports that xCAT's commands use. */
 export function askControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof probeSocket>> | undefined)[]> {
   return Promise.all([probeSocket(omapi, '', limitMs), kea.ask(limitMs)]);
 }
 
-/** Returns a failure if the server hangs. A server without a control port cannot be checked. */
-async function hangProblem(_site: SiteTable, deadline: Deadline, limitMs = answerMs): Promise<Failure | undefined> {
-  if (!(await askControlPorts(deadline.limit(limitMs))).includes('silent')) return undefined;
-  return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer: it hangs');
+/** Returns a failure if the server does not answer. A server without a control port cannot be checked. */
+async function hangProblem(_site: SiteTable, deadline: Deadline): Promise<Failure | undefined> {
+  if (!(await askControlPorts(deadline.limit(deadline.remaining()))).includes('silent')) return undefined;
+  return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer');
 }
 
 /** Returns the DHCP server that site.dhcpbackend (`asked`: auto, isc, kea or unset) selects on this node. */

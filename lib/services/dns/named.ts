@@ -1,6 +1,8 @@
 import { isBelow } from '../../host/files/paths';
 import { askNameServer } from '../../host/network/service-requests';
+import { hasThreadIn } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unit-processes';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { currentAttachments } from '../../xcat/attached';
@@ -14,7 +16,8 @@ const configurations = namedConfigurations({});
 const files = ['/etc/named.conf', '/etc/named.rfc1912.zones'];
 /** Where Debian has sites put listen-on. */
 const debianOptions = '/etc/bind/named.conf.options';
-const answerLimitMs = 8000;
+/** For this long, a refusal or SERVFAIL may only mean that named is starting or reloading, ms. */
+const settlingMs = 8000;
 /** How long to wait at most for the zones to load, ms. */
 const loadingMs = 2000;
 
@@ -54,6 +57,7 @@ export const named: Service = {
   externalReason: ({ externalDns }) => (externalDns ? 'site.externaldns is set' : undefined),
   afterStart: afterLoading,
   ask: answerProblem,
+  hungReason: 'dns-silent',
 };
 
 /** The file that site.bindconf names, if it would not move with the management node otherwise. */
@@ -63,7 +67,7 @@ export function unsharedBindConfig({ bindConfig }: SiteTable): string[] {
 }
 
 async function afterLoading(deadline: Deadline, site: SiteTable): Promise<void> {
-  if (site.master === '' || (await answerProblem(site, deadline, loadingMs))) return;
+  if (site.master === '' || (await answerProblem(site, deadline.within(loadingMs)))) return;
   // Until named has loaded its zones it answers SERVFAIL, and it caches that answer for a second (servfail-ttl).
   await run('rndc', ['flush'], { deadline, timeoutMs: 1000 });
   const { updateOwnRecords } = await import('./own-records.js');
@@ -75,15 +79,18 @@ async function afterLoading(deadline: Deadline, site: SiteTable): Promise<void> 
 async function answerProblem(
   { master, domain = 'localhost' }: SiteTable,
   deadline: Deadline,
-  limitMs = answerLimitMs,
 ): Promise<Failure | undefined> {
   const { askForZone } = await import('./own-zone.js');
   let answer = 'silent' as ZoneAnswer;
-  const answers = async () => {
-    answer = await askForZone(master, domain, deadline.limit(loadingMs));
-    return answer === 'served' || answer === 'foreign';
+  const settling = deadline.within(settlingMs);
+  // On a slow host, loading the zones takes longer.
+  const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => hasThreadIn(pid, 'R')));
+  const isFinal = async () => {
+    answer = await askForZone(master, domain, deadline.remaining());
+    return answer === 'served' || answer === 'foreign' || (settling.passed() && !isLoading());
   };
-  if (!(await waitUntil(answers, deadline.within(limitMs), 20))) {
+  await waitUntil(isFinal, deadline, 20);
+  if (answer !== 'served' && answer !== 'foreign') {
     if (answer === 'closed') return new Failure('dns-silent', `named does not listen on ${master}`);
     const how = answer === 'SERVFAIL' ? 'answers SERVFAIL' : 'does not answer';
     return new Failure('dns-silent', `the name server at ${master} ${how} for ${domain}`);

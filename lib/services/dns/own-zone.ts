@@ -4,14 +4,23 @@ import { raceTimeout } from '../../ocf/deadline';
 /** `closed`: nothing listens at the address. `foreign`: the server answers, but has no such zone. */
 export type ZoneAnswer = 'served' | 'foreign' | 'SERVFAIL' | 'closed' | 'silent';
 
+/** Long enough that our own queries do not look like sustained work of the server. */
+const resendMs = 3000;
+
 /** Asks a name server about a domain without recursion, which Node's resolver cannot. The answer then depends on no forwarder. */
 export async function askForZone(server: string, domain: string, limitMs: number, port = 53): Promise<ZoneAnswer> {
   const socket = createSocket(server.includes(':') ? 'udp6' : 'udp4');
   const answer = new Promise<ZoneAnswer>((resolve) => {
     socket.on('error', () => resolve('closed'));
     socket.on('message', (reply) => resolve(meaningOf(reply)));
-    socket.on('connect', () => socket.send(soaQuery(domain)));
     socket.connect(port, server);
+  });
+  const send = () => socket.send(soaQuery(domain));
+  // A query can be lost. The socket stays the same, so that a late answer to an earlier one counts.
+  socket.on('connect', () => {
+    const again = setInterval(send, resendMs);
+    socket.on('close', () => clearInterval(again));
+    send();
   });
   return raceTimeout(answer, limitMs, 'silent').finally(() => socket.close());
 }

@@ -13,8 +13,8 @@ export interface ServiceFacts {
   readonly loss?: Problem | undefined;
   /** What became of its request. Only the deep monitor sends one, and only if there is no loss. */
   readonly request?: 'answered' | 'skipped' | Problem | undefined;
-  /** xCAT's database does not answer either. */
-  readonly isDatabaseSilent?: boolean;
+  /** Why xCAT's database keeps its clients waiting. */
+  readonly databaseWait?: Problem | undefined;
   /** For how long monitors have been waiting for a restart that is still under way, in seconds. */
   readonly restartSeconds?: number | undefined;
   /** Evidence that the other node would do no better (faults/shared-fault.ts). */
@@ -46,16 +46,15 @@ interface ServiceRow extends Row<ServiceFacts & { readonly problem: Problem | un
 /** The first row that applies to a service is its diagnosis. If none does, it is healthy. A problem is a loss or a failed request. */
 export const serviceTable: readonly ServiceRow[] = [
   {
-    when: 'A request fails, and the database does not answer, which xcat-db handles',
+    when: 'A request fails, and the database has a lock, or does not answer, which xcat-db handles',
     result: 'degraded',
-    ids: ['xcatd-waits'],
-    reason: ({ problem, isDatabaseSilent }) =>
-      problem && isDatabaseSilent && `${problem.message}: its database does not answer, which xcat-db handles`,
+    ids: ['db-locked', 'xcatd-waits'],
+    reason: ({ problem, loss, databaseWait }) => problem && !loss && problem.id !== 'wrong-data' && databaseWait,
   },
   {
-    when: 'It is at work, waits for a lease of the storage, or differs from the site table',
+    when: 'It has not answered yet, waits for the storage, or differs from the site table',
     result: 'degraded',
-    ids: ['xcatd-busy', 'storage-delayed', 'site-changed', 'master-changed'],
+    ids: ['xcatd-busy', 'service-waits', 'storage-waits', 'storage-delayed', 'site-changed', 'master-changed'],
     reason: ({ problem }) => problem && exitReasons[problem.id].onlyDegrades && problem,
   },
   {

@@ -1,6 +1,7 @@
 import { uptimeSeconds } from '../../host/clock';
 import { listeningPorts } from '../../host/network/ports';
 import type { ActionContext, Outcome } from '../../ocf/agent';
+import { raceTimeout } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { attempt } from '../../ocf/failure';
 import type { ServiceName } from '../catalogue';
@@ -13,12 +14,18 @@ import { diagnosisMs, isLeftDown, type Observation, serviceProblem, type Watch }
 
 const skipped = { request: 'skipped' } as const;
 
+/** Waits for work that the result does not depend on, but returns `otherwise` before the monitor runs out of time. */
+function ifInTime<T>(work: Promise<T>, otherwise: T, { deadline }: ActionContext): Promise<T> {
+  return raceTimeout(work, deadline.reserving(diagnosisMs / 8).remaining(), otherwise);
+}
+
 export async function monitorServices(watch: Watch, context: ActionContext): Promise<Outcome> {
   const { instance, depth } = context;
   if (depth >= 10) await (await import('./upkeep.js')).startRepaired(watch.expected(), context);
   const seen = await observe(watch, context);
   for (const observation of seen) remember(observation, context);
-  if (depth >= 10 || seen.some(isLeftDown)) await (await import('./upkeep.js')).keepUp(seen, watch, context);
+  if (depth >= 10 || seen.some(isLeftDown))
+    await ifInTime((await import('./upkeep.js')).keepUp(seen, watch, context), undefined, context);
   const isHealthy = !seen.some(decide);
   const outcome = outcomeOf(seen, await resourceFacts(watch, isHealthy, context));
   return { ...outcome, isLogged: repeatsReason(instance, depth, outcome.reason) };
@@ -47,11 +54,12 @@ async function observe(watch: Watch, action: ActionContext): Promise<Observation
     const remembered = loss && !ask ? notesOf(instance)[name]?.down : undefined;
     const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
     if (!problemOf(symptoms) || (!ask && isExplained(symptoms))) return [symptoms];
-    const seen = await (await import('./causes.js')).withCause(symptoms, since, known, context);
+    const { withCause } = await import('./causes.js');
+    const seen = await ifInTime<Observation>(withCause(symptoms, since, known, context), symptoms, action);
     return seen.hasChanged && !(loss ? context.deadline : timeToAsk).passed() ? look(name, view()) : [seen];
   };
   const seen = (await Promise.all(first.known.services.map(({ name }) => look(name)))).flat();
-  return deep ? deep.withReviews(seen, expected().site, context) : seen;
+  return deep ? ifInTime(deep.withReviews(seen, expected().site, context), seen, action) : seen;
 }
 
 /** Keeps what later monitors and `status` need to know of a service. Never throws. */

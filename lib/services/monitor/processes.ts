@@ -1,7 +1,7 @@
 import { type ListeningPorts, listenersAmong, listeningPorts } from '../../host/network/ports';
 import { isSuspended } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { Failure } from '../../ocf/failure';
+import { Failure, type Problem } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer } from '../consoles';
@@ -31,7 +31,7 @@ export interface Watch {
   readonly asked: RequestedServices;
   /** The services whose loss is a failure. */
   readonly critical: readonly string[];
-  readonly isDatabaseSilent: () => Promise<boolean>;
+  readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
 }
 
 /** The facts about a service, and what the monitor needs besides in order to act on its diagnosis. */

@@ -1,11 +1,12 @@
+import { endStandstill } from '../../host/standstill';
 import { sharedStorage } from '../../host/storage/storage';
 import type { ActionContext } from '../../ocf/agent';
-import type { Deadline } from '../../ocf/deadline';
+import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import { reviewConfiguration } from '../actions/review-config';
-import { askService } from '../catalogue';
+import { askService, type ServiceName } from '../catalogue';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import { askXcatd } from '../xcatd/answers';
 import { problemOf } from './diagnosis';
@@ -13,25 +14,42 @@ import { diagnosisMs, type MonitoredState, type Observation, type Watch } from '
 
 // What only the deep monitor observes: the answers of the services, and what their checkers say.
 
-type Answer = Pick<Observation, 'request' | 'site' | 'isDatabaseSilent'>;
+type Answer = Pick<Observation, 'request' | 'site' | 'databaseWait'>;
 
 /** With less time than this, a child that is merely out of time would look like hung storage, ms. */
 const reviewMs = 10_000;
 
-/** Returns a function that sends a service its request. */
-export function requester({ expected, isDatabaseSilent }: Watch, deadline: Deadline) {
+/** The most time that is kept for finding out why a request got no answer, and the longest wait for a service that cannot fail, ms. */
+const briefMs = 10_000;
+
+/**
+ * Returns a function that sends a service its request. Critical services are waited for as long as possible: a slow one may still answer,
+ * and two monitors then span the default `stall_timeout`.
+ */
+export function requester({ expected, critical, whyDatabaseWaits }: Watch, deadline: Deadline) {
   const names = serviceNamesOf(expected().services);
+  const patience = deadline.reserving(Math.min(briefMs, deadline.remaining() / 4));
   // On hung storage the web server would block, perhaps unkillably, and the stop would fail.
   const storage = names.includes('http') ? storageProblem(deadline) : undefined;
+  const send = async (name: ServiceName, known: MonitoredState): Promise<Answer> => {
+    const stalled = await storage;
+    if (stalled) return { request: name === (names.includes('xcatd') ? 'xcatd' : 'http') ? stalled : 'skipped' };
+    const limit = critical.includes(name) ? patience : patience.within(briefMs);
+    if (name !== 'xcatd') return { request: (await askService(name, known.site, limit)) ?? 'answered' };
+    const { problem, site } = await askXcatd(known, limit);
+    return { request: problem ?? 'answered', site };
+  };
   return async ({ name }: ServiceInstance, known: MonitoredState): Promise<Answer> => {
-    const hung = await storage;
-    if (hung && name !== (names.includes('xcatd') ? 'xcatd' : 'http')) return { request: 'skipped' };
-    if (name !== 'xcatd')
-      return { request: hung ?? (await askService(name, known.site, deadline).catch(asFailure)) ?? 'answered' };
-    const answer = hung ? Promise.reject(hung) : askXcatd(known, deadline.reserving(diagnosisMs));
-    const { problem, ...told } = await answer.catch((error: unknown) => ({ problem: asFailure(error) }));
-    if (!problem) return { ...told, request: 'answered' };
-    return { ...told, request: problem, isDatabaseSilent: await isDatabaseSilent() };
+    const answer = await send(name, known).catch((error: unknown): Answer => ({ request: asFailure(error) }));
+    const { request } = answer;
+    const isStorage = request === 'skipped' || (typeof request === 'object' && request.id.startsWith('storage-'));
+    const mayBeDatabase = name === 'xcatd' && request !== 'answered' && !isStorage;
+    const databaseWait = mayBeDatabase
+      ? await raceTimeout(whyDatabaseWaits(), deadline.remaining(), undefined)
+      : undefined;
+    // A restart cannot end these waits, so they are no standstill of the service.
+    if (isStorage || databaseWait) endStandstill(name);
+    return { ...answer, databaseWait };
   };
 }
 

@@ -10,12 +10,32 @@ export const life: Cases = {
   'the monitor detects a stopped or killed service': losses,
   'systemd restarts a killed network service or console server, and no other': restartedBySystemd,
   'the deep monitor detects a web server that does not serve /install': webServer,
+  'silent DNS and DHCP servers degrade, and fail after stall_timeout': silentServers,
   'the parameter services selects what is started': chosenServices,
   'stop ends suspended and stray xcatd processes': stopsStrayProcesses,
   'stop also ends a service that xCAT restarts meanwhile': startedMeanwhile,
   'after a power cut nothing is active, and nothing has started at boot': powerCut,
   'start fails if the shared data is not attached': ownData,
 };
+
+/** named runs on, so its housekeeping must not pass for progress. */
+async function silentServers(t: Test, agents: AgentNode): Promise<void> {
+  const { node } = agents;
+  succeeds(t, await act(agents, 'start'));
+  const freezer = '/sys/fs/cgroup/system.slice/isc-dhcp-server.service/cgroup.freeze';
+  const freeze = (state: number) => node.run(['sh', '-c', `echo ${state} >${freezer}`]);
+  const ask = (stall_timeout: string, timeoutMs: number) =>
+    agents.call(agent, 'monitor', { stall_timeout }, { interval: 60_000, depth: 10, timeoutMs });
+  await node.run(['nft', 'add table inet deaf; add chain inet deaf in { type filter hook input priority 0; }']);
+  await node.run(['nft', 'add rule inet deaf in ip daddr 10.88.0.100 udp dport 53 drop']);
+  await freeze(1);
+  const [early, late] = [await ask('120s', 8000), await ask('10s', 120_000)];
+  await freeze(0);
+  await node.run(['nft', 'delete table inet deaf']);
+  t.match(early, { code: 190, reason: /named has not answered .*dhcpd has not answered/ });
+  t.match(late, { code: 1, reason: /named hangs: no answer and no progress .*dhcpd hangs/ });
+  succeeds(t, await agents.monitor(agent, {}, 10));
+}
 
 async function startAndStop(t: Test, agents: AgentNode): Promise<void> {
   const { node } = agents;

@@ -55,10 +55,15 @@ async function stopped(t: Test, agents: AgentNode): Promise<void> {
   const situation = 'xcatd takes requests and never answers them';
   // Depth 0 only reads /proc.
   fault(t, await agents.monitor(agent), { agent, situation, action: 'monitor', code: 0 });
+  const ask = (parameters: Parameters, timeoutMs: number) =>
+    agents.call(agent, 'monitor', parameters, { interval: 60_000, depth: 10, timeoutMs });
+  const early = await ask({}, 8000);
   // The registered timeout: the time in which the client waits for a processor does not count as a standstill.
-  const deep = await agents.call(agent, 'monitor', {}, { interval: 60_000, depth: 10, timeoutMs: 60_000 });
+  const late = await ask({ stall_timeout: '3s' }, 60_000);
   await node.run(['nft', 'delete table inet deaf']);
-  fault(t, deep, { ...hung, situation, action: 'monitor 10' });
+  fault(t, early, { agent, situation, action: 'monitor 10', code: 190, id: 'xcatd-busy' });
+  fault(t, late, { ...hung, situation: `${situation}, for longer than stall_timeout`, action: 'monitor 10' });
+  succeeds(t, await agents.monitor(agent, {}, 10));
 }
 
 /** Each request of `rpower` waits 14 s for a BMC that does not answer, and only few are served at a time. */

@@ -17,9 +17,13 @@ import { serveConfiguration } from '../../../lib/services/faults/configuration';
 import { sourceTree } from '../support';
 import { Systemd, type Units } from './systemd';
 
-/** A simulated program. It returns its stdout, a full result, or undefined for success without output. */
+/** A simulated program. It returns its stdout, a full result, undefined for success without output, or null if it runs until it is killed. */
 export type Program = (args: readonly string[], input: string) => Answer;
-type Answer = string | { readonly code?: number; readonly stdout?: string; readonly stderr?: string } | undefined;
+type Answer =
+  | string
+  | { readonly code?: number; readonly stdout?: string; readonly stderr?: string }
+  | undefined
+  | null;
 
 /** The files, programs and units that a machine has in addition to the defaults. */
 export interface MachineOptions {
@@ -309,6 +313,13 @@ function spawner(isInstalled: (program: string) => boolean, answer: Program) {
       }
       child.emit('spawn');
       const said = answer([program, ...args], input);
+      if (said === null) {
+        child.kill = () => {
+          for (const stream of [stdout, stderr]) stream?.end();
+          return child.emit('exit', null, 'SIGTERM');
+        };
+        return;
+      }
       const { code = 0, ...output } = typeof said === 'string' ? { stdout: said } : (said ?? {});
       for (const [index, text = ''] of [output.stdout, output.stderr].entries()) {
         const file = files[index + 1];

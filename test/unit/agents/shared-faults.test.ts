@@ -343,10 +343,10 @@ test('a service that a restart leaves no time to ask is not reported as healthy'
   const { mn1, world, run } = await node(t);
   mn1.systemd.end('apache2');
   let polls = 0;
-  // The restart takes 45 s of the monitor's time.
+  // The restart takes 36 s of the monitor's time.
   t.intercept(world, 'unitState', {
     get: () => {
-      if (++polls < 150) return 'ActiveState=deactivating\nJob=7\n';
+      if (++polls < 120) return 'ActiveState=deactivating\nJob=7\n';
       mn1.systemd.systemctl(['start', 'apache2'], '');
       return '';
     },

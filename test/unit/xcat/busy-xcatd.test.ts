@@ -1,12 +1,12 @@
 import { type Test, test } from 'tap';
 import * as processes from '../../../lib/host/programs/processes';
-import type { RunOptions } from '../../../lib/host/programs/run';
-import { Deadline } from '../../../lib/ocf/deadline';
+import * as deadlines from '../../../lib/ocf/deadline';
 import { fakeClock } from '../fake-clock';
 
+const { Deadline } = deadlines;
 const [main, worker, server, client] = [1, 2, 3, 4];
 
-/** An xcatd that answers no request. Each function of `world` gets the seconds since the test began. */
+/** An xcatd that answers no request, unless `answer` says so. Each function of `world` gets the seconds since the test began. */
 function silentXcatd(t: Test, changes = {}) {
   const world = {
     requests: (_second: number) => [...Array(11).keys()].map((index) => 100 + index),
@@ -14,43 +14,48 @@ function silentXcatd(t: Test, changes = {}) {
     isBlocked: (_second: number) => false,
     work: (_pid: number, _second: number) => 0,
     isRunnable: (_pid: number, _second: number) => false,
+    isStorageWaiting: (_second: number) => false,
     drivers: ['Pg'],
-    msToNextSample: (_second: number) => 1000,
+    /** By how much our own process is held up in a sample, ms. */
+    stallMs: (_second: number) => 0,
+    answer: (_attempt: number): { afterMs: number; code: number; stdout?: string; stderr?: string } | undefined =>
+      undefined,
     ...changes,
   };
   const state = new Map();
   const clock = fakeClock(t);
   const second = () => clock.now() / 1000;
-  const timers = t.capture(globalThis, 'setInterval');
+  const wait = (seconds: number) => Deadline.in(seconds * 1000).sleep(seconds * 1000);
   const titles = () => [
     [main, 'xcatd: SSL listener'],
     [worker, 'xcatd: DB Access'],
     [client, 'lsxcatd -d'],
     ...world.requests(second()).map((pid) => [pid, 'xcatd SSL: rpower to cn1 for root@localhost']),
   ];
-  const run = async (program: string, _args: readonly string[], { stop, deadline }: RunOptions) => {
-    if (program !== 'lsxcatd') return { code: 0, stdout: '' };
-    const tick = timers()[0]?.args[0] as () => void;
-    while (!deadline.passed() && !stop?.aborted) {
-      await deadline.sleep(world.msToNextSample(second()));
-      tick();
-      await new Promise(setImmediate);
-    }
-    return { timedOut: true };
+  let attempts = 0;
+  const run = () =>
+    new Promise((resolve) => {
+      const answer = world.answer(++attempts);
+      if (answer) clock.after(answer.afterMs, () => resolve({ command: 'lsxcatd', stdout: '', stderr: '', ...answer }));
+    });
+  const raceTimeout = async (work: Promise<unknown>, ms: number, late: unknown) => {
+    await wait(ms / 1000 + world.stallMs(second()) / 1000);
+    return Promise.race([work, new Promise((resolve) => setImmediate(resolve, late))]);
   };
   const { databaseInUse } = t.mockRequire('../../../lib/xcat/client', {
-    '../../../lib/host/programs/run': { run },
+    '../../../lib/ocf/deadline': { ...deadlines, raceTimeout },
+    '../../../lib/host/programs/run': { run, failureCause: () => 'refused', failureText: () => 'refused' },
     '../../../lib/host/run-state': {
       recall: (name) => state.get(name),
       remember: (name, value) => state.set(name, value),
       forget: (name) => state.delete(name),
     },
     '../../../lib/host/clock': { uptimeSeconds: second },
-    '../../../lib/xcat/attached': { attachedSet: () => undefined },
-    '../../../lib/host/network/ports': { listenersAmong: () => [], unixListenerOf: () => '/run/xcat/dbworker.sock.1' },
-    '../../../lib/host/network/service-requests': {
-      closesConnection: () => new Promise((resolve) => world.isBlocked(second()) || resolve(true)),
+    '../../../lib/xcat/attached': {
+      attachedSet: () => undefined,
+      isStorageWaiting: () => world.isStorageWaiting(second()),
     },
+    '../../../lib/host/network/ports': { listenersAmong: () => [], hasUnixClients: () => world.isBlocked(second()) },
     '../../../lib/host/programs/processes': {
       ...processes,
       findProcesses: (matches) => titles().flatMap(([pid, title]) => (matches(title) ? [pid] : [])),
@@ -58,21 +63,24 @@ function silentXcatd(t: Test, changes = {}) {
       withoutChildren: (pids) => pids,
       programName: (pid) => (pid === server ? 'postgres' : 'perl'),
       mappedFiles: () => world.drivers.map((name) => `/usr/lib64/perl5/vendor_perl/auto/DBD/${name}/${name}.so`),
-      parentOf: (pid) => (pid === client ? process.pid : main),
-      isRunnable: (pid) => world.isRunnable(pid, second()),
-      sleepCount: () => (world.isPolling ? 10 * second() : second()),
+      hasThreadIn: (pid) => world.isRunnable(pid, second()),
+      // Idle, it wakes up twice a minute, and for each of our requests.
+      sleepCount: () => (world.isPolling ? 10 * second() : Math.floor(second() / 30) + attempts),
       workDone: (pid) => world.work(pid, second()),
     },
   });
-  const wait = (seconds: number) => Deadline.in(seconds * 1000).sleep(seconds * 1000);
-  const failure = (ms = 55_000) => databaseInUse(Deadline.in(ms)).catch((error) => error);
-  const ask = async () => (await failure()).id;
-  /** Asks as the deep monitor does, and returns the minute in which xcatd counts as hung. */
-  const hungAt = async (minutes: number) => {
-    for (; second() < minutes * 60; await wait(60)) if ((await ask()) === 'xcatd-hung') return second() / 60;
+  /** By default it waits for as long as the deep monitor. */
+  const ask = (seconds = 37) => databaseInUse(Deadline.in(seconds * 1000)).catch((error) => error);
+  /** Asks at the deep monitor's interval, and returns the second in which xcatd counts as hung, if it does within 10 minutes. */
+  const hungAt = async (firstAfter = 60) => {
+    for (await wait(firstAfter); second() < 600; await wait(60)) {
+      const { id } = await ask();
+      if (id === 'xcatd-hung') return second();
+      if (id !== undefined && id !== 'xcatd-busy') throw new Error(id);
+    }
     return undefined;
   };
-  return { ask, failure, hungAt, wait };
+  return { ask, hungAt, wait };
 }
 
 const blocked = { isBlocked: () => true };
@@ -81,71 +89,110 @@ const working = (who: number) => ({ work: (pid: number, second: number) => (pid 
 const starved = (who: number, when = (_second: number) => true) => ({
   isRunnable: (pid: number, second: number) => pid === who && when(second),
 });
-const stalledAtFirst = { msToNextSample: (second: number) => (second === 0 ? 35_000 : 1000) };
 const busyServer = { ...blocked, ...working(server) };
+const answered = { code: 0, stdout: 'dbengine=SQLite' };
 
-for (const [condition, world, id] of [
-  ['it has free slots', {}, 'xcatd-hung'],
-  ['all slots are taken', full, 'xcatd-busy'],
-  ['the few slots of site.xcatmaxconnections are taken', { isPolling: true }, 'xcatd-busy'],
-  ['all slots are taken, and its main process is stuck', { ...full, isPolling: false }, 'xcatd-hung'],
-  ['all slots are taken, and its database process is stuck', { ...full, ...blocked }, 'xcatd-hung'],
-  ['other requests come and go', { requests: (second) => [100, 101 + Math.floor(second / 14)] }, 'xcatd-busy'],
-  ['requests end, but its database process is stuck', { ...blocked, requests: (now) => [100 + now] }, 'xcatd-hung'],
-  ['the client is waiting for a processor', starved(client), 'xcatd-busy'],
-  ['the client was slow to start', starved(client, (second) => second < 20), 'xcatd-hung'],
-  ['the client is starved again and again', starved(client, (second) => second % 10 < 3), 'xcatd-busy'],
-  ['the client wakes up now and then', starved(client, (second) => second % 10 === 0), 'xcatd-hung'],
-  ['the agent has stalled, and the client is starved', { ...stalledAtFirst, ...starved(client) }, 'xcatd-busy'],
-  ['the agent has stalled, and nothing works', stalledAtFirst, 'xcatd-hung'],
-  ['its database process is computing', { ...blocked, ...working(worker) }, 'xcatd-busy'],
-  ['its database process is waiting for a processor', { ...blocked, ...starved(worker) }, 'xcatd-busy'],
-  ['its database process waits for a server that is computing', busyServer, 'xcatd-busy'],
-  ['it uses SQLite, and some server is computing', { ...busyServer, drivers: ['SQLite'] }, 'xcatd-hung'],
-  ['it uses MariaDB, and PostgreSQL is computing', { ...busyServer, drivers: ['mysql'] }, 'xcatd-hung'],
-  ['its engine is unknown, and some server is computing', { ...busyServer, drivers: [] }, 'xcatd-busy'],
-  ['the database server only wakes up now and then', { ...blocked, work: (_pid, now) => now >> 2 }, 'xcatd-hung'],
-  ['the database server is computing for somebody else', working(server), 'xcatd-hung'],
+for (const [condition, world] of [
+  ['it has free slots', {}],
+  ['all slots are taken, and its main process is stuck', { ...full, isPolling: false }],
+  ['all slots are taken, and its database process is stuck', { ...full, ...blocked }],
+  ['its main process polls without any request', { isPolling: true, requests: () => [] }],
+  [
+    'requests begin, but none ends',
+    { requests: (now) => [...Array(Math.floor(now / 10)).keys()].map((at) => 100 + at) },
+  ],
+  ['requests end, but its database process is stuck', { ...blocked, requests: (now) => [100 + now] }],
+  ['the client wakes up now and then', starved(client, (second) => second % 10 === 0)],
+  ['the client polls for its answer', working(client)],
+  ['it uses SQLite, and some server is computing', { ...busyServer, drivers: ['SQLite'] }],
+  ['it uses MariaDB, and PostgreSQL is computing', { ...busyServer, drivers: ['mysql'] }],
+  [
+    'the database server only wakes up now and then',
+    { ...blocked, work: (pid, now) => (pid === server ? now >> 2 : 0) },
+  ],
+  ['the database server is computing for somebody else', working(server)],
+  ['it gives up every handshake', { answer: () => ({ afterMs: 11_000, code: 104 }) }],
 ] as const) {
-  test(`an xcatd that does not answer is ${id} if ${condition}`, async (t) => {
-    t.equal(await silentXcatd(t, world).ask(), id);
+  test(`an xcatd that does not answer is hung within 190 s if ${condition}`, async (t) => {
+    const second = await silentXcatd(t, world).hungAt();
+    t.ok(second >= 180 && second <= 190, `after ${second} s`);
   });
 }
 
-test('a request that got no processor blames the load of the host, and busy slots blame the requests', async (t) => {
-  const { message } = await silentXcatd(t, { ...starved(client), requests: () => [] }).failure();
-  t.match(message, /is this host overloaded/);
-  t.notMatch(message, /0 requests|BMC/);
-  await t.test('with all slots taken', async (t) => {
-    t.match((await silentXcatd(t, { ...full, ...starved(client) }).failure()).message, /busy with 65 requests/);
+for (const [condition, world] of [
+  ['all slots are taken', full],
+  ['the few slots of site.xcatmaxconnections are taken', { isPolling: true }],
+  ['other requests come and go', { requests: (second) => [100, 101 + Math.floor(second / 14)] }],
+  ['the client is waiting for a processor', starved(client)],
+  ['its main process is waiting for a processor', starved(main)],
+  ['the client is starved again and again', starved(client, (second) => second % 10 < 3)],
+  ['its database process is computing', { ...blocked, ...working(worker) }],
+  ['each flush takes 2 s', { ...blocked, work: (pid, now) => (pid === worker ? now >> 1 : 0) }],
+  ['each flush takes 100 s', { ...blocked, work: (pid, now) => (pid === worker ? Math.floor(now / 100) : 0) }],
+  ['its database process is waiting for a processor', { ...blocked, ...starved(worker) }],
+  ['its database process waits for a server that is computing', busyServer],
+  ['its engine is unknown, and some server is computing', { ...busyServer, drivers: [] }],
+  ['the shared storage keeps a request waiting', { ...blocked, isStorageWaiting: () => true }],
+  [
+    'every other monitor gets an answer',
+    { answer: (attempt) => (attempt % 2 ? undefined : { afterMs: 0, ...answered }) },
+  ],
+] as const) {
+  test(`an xcatd that does not answer is only busy, without a limit, if ${condition}`, async (t) => {
+    t.equal(await silentXcatd(t, world).hungAt(), undefined);
   });
+}
+
+test('a hang that begins during a request is found within 190 s too', async (t) => {
+  for (let begin = 5; begin <= 105; begin += 10) {
+    await t.test(`after ${begin} s`, async (t) => {
+      const work = (pid: number, second: number) => (pid === worker ? Math.min(second, begin) : 0);
+      const lasted = (await silentXcatd(t, { ...blocked, work }).hungAt(0)) - begin;
+      t.ok(lasted >= 120 && lasted <= 190, `${lasted} s`);
+    });
+  }
 });
 
-test('only a full standstill proves that xcatd hangs', async (t) => {
-  const { failure } = silentXcatd(t);
-  t.match(await failure(3000), {
+test('the reason states what was measured', async (t) => {
+  const { ask } = silentXcatd(t, { ...full, ...blocked });
+  const measured = 'requests: 65, in a database call; load [\\d.]+, \\d+ in I/O wait\\)$';
+  t.match(await ask(3), {
+    id: 'xcatd-busy',
+    message: new RegExp(`^xcatd has not answered in 3 s \\(last progress 2 s ago; ${measured}`),
+  });
+  t.match(await ask(1800), {
     id: 'xcatd-hung',
-    message: /in the 3 s that were left: .* or this host is overloaded/,
+    message: new RegExp(`^xcatd hangs: no answer and no progress for 120 s \\(${measured}`),
   });
-  t.match(await failure(), { id: 'xcatd-hung', message: /: it hangs \(its main process/ });
 });
 
-test('a database process that computes without responding is hung after an hour', async (t) => {
-  t.equal(Math.round((await silentXcatd(t, { ...blocked, ...working(worker) }).hungAt(70)) / 5) * 5, 60);
+test('a stall of our own process is not blamed on xcatd', async (t) => {
+  const stallMs = (second: number) => (second === 10 ? 300_000 : 0);
+  const world = { stallMs, answer: () => ({ afterMs: 313_000, ...answered }) };
+  t.match(await silentXcatd(t, world).ask(1800), { engine: 'SQLite' });
 });
 
-test('the hour begins anew whenever the database process responds', async (t) => {
-  const isBlocked = (second: number) => second < 2000 || second > 2200;
-  t.equal(await silentXcatd(t, { ...full, ...working(worker), isBlocked }).hungAt(70), undefined);
-});
-
-test('a time without monitors does not count towards the hour', async (t) => {
-  const { ask, wait } = silentXcatd(t, { ...blocked, ...working(worker) });
+test('a time without monitors is no standstill', async (t) => {
+  const { ask, wait } = silentXcatd(t);
   await ask();
   await wait(7200);
-  t.equal(await ask(), 'xcatd-busy');
+  t.equal((await ask()).id, 'xcatd-busy');
 });
 
-test('requests that wait for slow nodes are left alone for more than an hour', async (t) => {
-  t.equal(await silentXcatd(t, full).hungAt(70), undefined);
+test("a connection that ends after xcatd's limit for a handshake is tried again, and a prompt refusal is not", async (t) => {
+  const premature = { code: 1, stderr: 'communication with the xCAT server seems to have been ended prematurely' };
+  const denial = { code: 1, stderr: 'Error: Permission denied for request' };
+  for (const [refusal, afterMs, expected] of [
+    [{ code: 104 }, 10_000, { engine: 'SQLite' }],
+    [{ code: 255 }, 10_000, { engine: 'SQLite' }],
+    [premature, 10_000, { engine: 'SQLite' }],
+    [denial, 10_000, { id: 'xcatd-denies' }],
+    [{ code: 104 }, 1000, { id: 'xcatd-certificates' }],
+    [premature, 1000, { id: 'xcatd-silent' }],
+  ] as const) {
+    await t.test(`exit code ${refusal.code} after ${afterMs} ms`, async (t) => {
+      const answer = (attempt: number) => ({ afterMs, ...(attempt === 1 ? refusal : answered) });
+      t.match(await silentXcatd(t, { answer }).ask(), expected);
+    });
+  }
 });

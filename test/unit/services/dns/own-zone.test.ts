@@ -19,3 +19,13 @@ for (const [what, flags, expected] of [
     t.equal(await askForZone('127.0.0.1', 'new.test.', 120_000, server.address().port), expected);
   });
 }
+
+test('a query is repeated, and a late answer to the first one counts', async (t) => {
+  const ports: number[] = [];
+  const server = createSocket('udp4', (query, { port, address }) => {
+    if (ports.push(port) === 2) server.send(Buffer.from([...query.subarray(0, 2), 0x84, 0]), ports[0], address);
+  });
+  t.teardown(() => void server.close());
+  await once(server.bind(0, '127.0.0.1'), 'listening');
+  t.equal(await askForZone('127.0.0.1', 'new.test.', 60_000, server.address().port), 'served');
+});

@@ -26,9 +26,9 @@ const problem = (...ids: readonly string[]) => {
   return { id, message: `about ${id}` };
 };
 const rarely = <T>(value: T) => pick(undefined, undefined, undefined, value);
-const atWork = ['xcatd-busy', 'storage-delayed'];
+const atWork = ['xcatd-busy', 'service-waits', 'storage-waits', 'storage-delayed'];
 const settings = ['site-changed', 'master-changed'];
-const standstills = ['xcatd-hung', 'dns-silent', 'dhcp-silent', 'storage-hung'];
+const standstills = ['xcatd-hung', 'dns-silent', 'dhcp-silent', 'http-install'];
 const shared = Object.keys(exitReasons).filter((id) => exitReasons[id].cause === 'shared data');
 
 /** Any combination of facts, also those that no monitor would gather. */
@@ -42,9 +42,9 @@ function anyService(): ServiceFacts {
       'answered',
       'answered',
       'skipped',
-      problem(...atWork, ...settings, ...standstills, 'wrong-data'),
+      problem(...atWork, ...settings, ...standstills, 'storage-error', 'wrong-data'),
     ),
-    isDatabaseSilent: rarely(true),
+    databaseWait: rarely(problem('xcatd-waits', 'db-locked')),
     restartSeconds: pick(undefined, pick(0, longestRestart - 1, longestRestart, 86_400)),
     sharedFault: rarely(problem(...shared)),
     wasStopped: rarely(true),
@@ -53,7 +53,7 @@ function anyService(): ServiceFacts {
   };
 }
 
-const cases = Array.from({ length: 20_000 }, () => {
+const cases = Array.from({ length: 40_000 }, () => {
   const services = Array.from({ length: pick(1, 1, 2, 4) }, anyService);
   const notices = () => pick([], [], [], [], [], ['a notice']);
   const resource = {
@@ -79,9 +79,11 @@ function rule(name: string, applies: (one: (typeof cases)[0]) => unknown, holds:
 }
 
 const isRestarting = ({ restartSeconds }: ServiceFacts) => restartSeconds !== undefined && restartSeconds < 300;
+const waitsForDatabase = (facts: ServiceFacts) =>
+  facts.databaseWait && !facts.loss && problemOf(facts) && problemOf(facts).id !== 'wrong-data';
 const hasEvidence = (facts: ServiceFacts) =>
   facts.sharedFault ||
-  facts.isDatabaseSilent ||
+  waitsForDatabase(facts) ||
   settings.includes(problemOf(facts)?.id) ||
   (facts.loss && (facts.wasStopped || facts.remembered));
 const isAtWork = (facts: ServiceFacts) => atWork.includes(problemOf(facts)?.id) || isRestarting(facts);
@@ -120,6 +122,33 @@ rule(
     troubled(services).some(
       (one) => one.restartSeconds >= 300 && standstills.includes(problemOf(one).id) && !hasEvidence(one),
     ),
+  ({ code }) => code === 1,
+);
+
+rule(
+  'no limit applies to a lock or a silent database, and the reason is theirs',
+  ({ services }) => services.length === 1 && waitsForDatabase(services[0]),
+  ({ code, services, reason }) => code === 190 && reason.includes(services[0].databaseWait.message),
+);
+
+rule(
+  'the database excuses neither a lost process nor the wrong data',
+  ({ services }) =>
+    troubled(services).some((one) => one.databaseWait && (one.loss || problemOf(one).id === 'wrong-data')),
+  ({ services }) => services.every((one) => !decide(one)?.row.ids.includes('db-locked') || waitsForDatabase(one)),
+);
+
+rule(
+  'storage that waits fails no service, and is named',
+  ({ services: [one, ...others] }) =>
+    others.length === 0 && problemOf(one)?.id === 'storage-waits' && !one.databaseWait,
+  ({ code, reason }) => code === 190 && reason.includes('about storage-waits'),
+);
+
+rule(
+  'an error of the storage fails at once, also while other services wait',
+  ({ services }) =>
+    troubled(services).some((one) => problemOf(one).id === 'storage-error' && !hasEvidence(one) && !isRestarting(one)),
   ({ code }) => code === 1,
 );
 
