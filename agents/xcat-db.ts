@@ -30,7 +30,8 @@ const parameters = {
     default: '5s',
     reloadable: true,
     shortdesc: 'time limit of a health query',
-    longdesc: 'How long one query of a start or monitor may take. The queries only read.',
+    longdesc:
+      'How long one query of a start or monitor may take. The queries only read. One that takes longer only degrades the resource.',
   },
   stall_timeout: stallTimeout,
 } as const satisfies ParameterTable;
@@ -111,8 +112,10 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     // Only degraded: the running xcatd has already read cfgloc, and would not come up again after a restart.
     return { code: ReturnCode.degraded, id: 'bad-cfgloc', reason: flaw };
   }
-  const degradation = await (isDeep ? engine.checkDeeply(surroundings) : engine.check(surroundings));
-  return degradation ? { code: ReturnCode.degraded, ...degradation } : { code: ReturnCode.success };
+  const problem = await (isDeep ? engine.checkDeeply(surroundings) : engine.check(surroundings));
+  return problem
+    ? { code: ReturnCode.degraded, id: problem.id, reason: problem.message }
+    : { code: ReturnCode.success };
 }
 
 /** Loads the engine's module. SQLite is loaded separately, to avoid loading the code for database servers. */

@@ -72,7 +72,8 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     ['retry timer', report.retry ? [retryTexts[report.retry]] : []],
     ['last move', move ? moveLines(move) : []],
     ['fenced', fencing.slice(0, shownEvents).map(fencingLine)],
-    ['degraded', yellow(degraded)],
+    // The command that ends a lock gets a line of its own.
+    ['degraded', yellow(degraded.flatMap((line) => line.split(/(?<=; end it:) /)))],
     ['failed', red(failures)],
     ['note', yellow(notes.flatMap(findingLines))],
     ['compute nodes', yellow(report.stuckBoots?.findings.flatMap(findingLines) ?? [])],

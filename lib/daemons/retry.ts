@@ -2,7 +2,7 @@ import { network, shareddata } from '../cluster/configuration/resources';
 import { retriedResources } from '../cluster/state/group';
 import { withFields } from '../host/files/json';
 import { recall, remember } from '../host/run-state';
-import { exitReasons, isReasonId } from '../ocf/exit-reasons';
+import { exitReasons, idOfReason } from '../ocf/exit-reasons';
 import { ReturnCode } from '../ocf/return-codes';
 import { clusterAtRest, queryCib, runToolOk, thisNode } from '../pacemaker/access';
 import { type ClusterState, clusterState, type ResourceStatus } from '../pacemaker/crm-mon';
@@ -110,6 +110,6 @@ function stoppedResources(resources: readonly ResourceStatus[], hasData: boolean
 
 /** Whether a retry might succeed, by the exit reason. An action that was killed has none, and counts as transient. */
 export function isTransient(reason: string): boolean {
-  const id = /^\[([a-z-]+)\]/.exec(reason)?.[1] ?? '';
-  return !isReasonId(id) || exitReasons[id].isRetried;
+  const id = idOfReason(reason);
+  return id === undefined || exitReasons[id].isRetried;
 }

@@ -1,15 +1,17 @@
 import { localAccounts } from '../host/accounts';
+import { familyOf, sameIp } from '../host/network/ip-address';
+import { ownAddresses } from '../host/network/own-addresses';
 import { listeningPorts } from '../host/network/ports';
 import { errorLine } from '../host/programs/error-line';
 import { releaseUnits, takeOverUnits } from '../host/programs/owned-units';
-import { commandLine, isSuspended, killProcess, parentOf, processesBelow } from '../host/programs/processes';
-import { unitError } from '../host/programs/unit-log';
+import { commandLine, isSuspended, killProcess, processesBelow } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/units';
 import { ResourceMemory } from '../host/run-state';
+import { endStandstill, hasStalled, measuredLoad, noteStandstill, stallTimeoutMs } from '../host/standstill';
 import { sharedStorage } from '../host/storage/storage';
 import { type Deadline, waitUntil } from '../ocf/deadline';
-import { Failure, messageOf, type Problem } from '../ocf/failure';
+import { attempt, Failure, messageOf, type Problem } from '../ocf/failure';
 import {
   attachedPlaces,
   namesOfPath,
@@ -20,22 +22,23 @@ import {
 import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cfgloc';
 import { serverPathsOf } from '../xcat/database-servers';
 import { isSetUp } from '../xcat/records/local-set';
-import type { Database, DatabaseContext, Degradation } from './database';
-import { failureOf, type QueryResult, querySiteTable, type Server, type ServerKind } from './server-kind';
+import type { Database, DatabaseContext } from './database';
+import { type DatabaseFacts, decide, isWaitedFor } from './diagnosis';
+import { observe, pendingMistake, progressOf, queryWithLocks, type StartAttempt } from './server-facts';
+import type { Server, ServerKind } from './server-kind';
 
 /** The id that xcatha-setup gives the resource. */
 const registered = 'xcat-db';
 /** Records the server before start touches it, because stop must know it even when the storage is gone. */
-const memory = new ResourceMemory<Server>('db-server', registered, { unit: 'string', data: 'string' });
+const memory = new ResourceMemory<Server & { readonly mistake?: string | undefined }>('db-server', registered, {
+  unit: 'string',
+  data: 'string',
+});
 
 /** The fraction of the action's remaining time that a server gets to shut down gracefully. */
 const gracefulFraction = 0.5;
-const suspendedMs = 1000;
-/** How long systemd may take to notice that the server has been killed. */
-const killedMs = 5000;
-
-/** How long a server may listen on its port without answering at xCAT's address, before the start fails. */
-const unreachableLimitMs = 15_000;
+/** What a hung server gets instead. It is then killed, and recovers its log at the next start. */
+const hungMs = 1000;
 const pollMs = 300;
 
 /** Implements Database for an engine that has a server. */
@@ -43,9 +46,9 @@ export function databaseServer(kind: ServerKind): Database {
   return {
     start: (context) => start(kind, context),
     stop: (context) => stop(kind, context),
-    check: (context) => check(kind, context),
+    check: (context) => monitor(kind, undefined, context),
     whyWaiting: (context) => whyWaiting(kind, context),
-    checkDeeply: (context) => checkDeeply(kind, context),
+    checkDeeply: async (context) => monitor(kind, await xcatConnection(context.deadline), context),
     version: kind.version,
     bootUnits: kind.bootUnits,
     runningUnits: kind.runningUnits,
@@ -63,19 +66,16 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
   // wrong data.
   const there = unitProcesses(server.unit);
   const mayStay = there.length > 0 && !there.some(predatesSharedData);
-  const runsWell = mayStay && (await querySiteTable(kind, connection, context)).ok;
-  if (!runsWell) {
+  const found = mayStay ? decide(await observe(kind, server, connection, context)) : undefined;
+  if (found?.row.start === 'waits') await waitForTables(kind, server, connection, { began: Date.now() }, context);
+  else if (!mayStay || found) {
     await shutDownServer(kind, server, deadline);
     const { awaitDatabaseFiles } = await import('../host/storage/delegations.js');
     await awaitDatabaseFiles(server.data, deadline);
     await kind.requireFittingVersion(server, context);
     await kind.removeStaleFiles?.(server, context);
     await chownData(kind, server, context);
-    const began = Date.now();
-    // A failed start may only be slow: recovering a long log can exceed the timeout of some units' start commands.
-    const error = await startUnit(server.unit, deadline).then(() => undefined, messageOf);
-    if (error !== undefined && unitProcesses(server.unit).length === 0) context.log.warning(error);
-    await waitForTables(kind, server, connection, { began, error }, context);
+    await waitForTables(kind, server, connection, await tryStart(server, context), context);
   }
   // pgsqlsetup enables the server at boot.
   if (!context.keepsBoot) await disableAtBoot(kind.bootUnits(server.unit), deadline);
@@ -121,73 +121,44 @@ async function chownData(
   }
 }
 
-interface StartAttempt {
-  /** When the unit was started, ms since the epoch. */
-  readonly began: number;
-  /** Why systemd reported the start as failed, if it did. */
-  readonly error: string | undefined;
+/** A failed start may only be slow: recovering a long log can exceed the timeout of some units' start commands. */
+async function tryStart({ unit }: Server, { deadline, log }: DatabaseContext): Promise<StartAttempt> {
+  const began = Date.now();
+  const error = await startUnit(unit, deadline).then(() => undefined, messageOf);
+  if (error !== undefined && unitProcesses(unit).length === 0) log.warning(error);
+  return { began, error };
 }
 
 /**
- * Waits until xCAT's tables answer over the connection in cfgloc. A running server may use the whole deadline, since it may be recovering
- * its log after a crash. @throws Failure `db-*` with the reason why it never will answer, or with its last error.
+ * Waits until xCAT's tables answer over the connection in cfgloc. @throws Failure `db-*` with the reason why they never will, or with the
+ * last one when the time is up.
  */
 async function waitForTables(
   kind: ServerKind,
   server: Server,
   connection: DatabaseConnection,
-  attempt: StartAttempt,
+  tried: StartAttempt,
   context: DatabaseContext,
 ): Promise<void> {
   const { deadline } = context;
-  let deafSince: number | undefined;
+  const { host, port } = connection;
   for (;;) {
-    const answer = await querySiteTable(kind, connection, context);
-    if (answer.ok) return;
-    if (unitProcesses(server.unit).length === 0) throw await exitFailure(kind, server, attempt, context);
-    if (answer.id === 'db-access' || answer.id === 'db-tables') throw failureOf(answer);
-    const isDeaf = answer.id === 'db-silent' && listeningPorts().has('tcp', connection.port);
-    deafSince = isDeaf ? (deafSince ?? performance.now()) : undefined;
-    if (deafSince !== undefined && performance.now() - deafSince > unreachableLimitMs) {
-      throw unreachableFailure(kind, server, connection, answer);
+    const listens = listeningPorts().has('tcp', port);
+    const facts = await observe(kind, server, connection, context, tried);
+    const { id, message } = facts.problem ?? {};
+    const lacksAddress = familyOf(host) !== undefined && !ownAddresses().some((own) => sameIp(own, host));
+    if (listens && (id === 'db-silent' || (id === 'db-waits' && lacksAddress))) {
+      const text = `${kind.name} listens on tcp port ${port} but does not answer at ${host}: ${message}`;
+      throw new Failure('db-not-on-vip', `${text}; check ${kind.listenSetting}`);
     }
-    // Another query might exceed the deadline.
-    if (deadline.remaining() < context.statementTimeoutMs + pollMs) throw failureOf(answer);
+    const diagnosis = decide(facts);
+    if (!diagnosis) return;
+    // A server that has yet to open its port refuses the connection. Another query might exceed the deadline.
+    const waits = diagnosis.row.start === 'waits' || id === 'db-silent';
+    if (!waits || deadline.remaining() < 2 * context.statementTimeoutMs + pollMs)
+      throw new Failure(diagnosis.id, diagnosis.message);
     await deadline.sleep(pollMs);
   }
-}
-
-async function exitFailure(
-  kind: ServerKind,
-  server: Server,
-  attempt: StartAttempt,
-  { deadline }: DatabaseContext,
-): Promise<Failure> {
-  const { unit } = server;
-  const logFile = (await kind.ownLog(server, deadline)).split('\n');
-  // Skip the log lines of earlier starts. If the server failed before it wrote to this file, the cause is in the journal.
-  const lastStart = logFile.findLastIndex((line) => /starting (PostgreSQL|MariaDB|as process)/i.test(line));
-  const error = await unitError(unit, attempt.began, deadline, logFile.slice(lastStart + 1).join('\n'));
-  if (/No space left on device|disk (is )?full/i.test(error)) {
-    return new Failure('db-disk-full', `${kind.name} has no space left on the shared directory (${error}); make room`);
-  }
-  // A unit that is masked or unknown logs nothing.
-  if (error === '' && attempt.error !== undefined) return new Failure('db-down', attempt.error);
-  return new Failure('db-down', `${kind.name} (unit ${unit}) ended after its start${error && `: ${error}`}`);
-}
-
-function unreachableFailure(
-  kind: ServerKind,
-  { unit }: Server,
-  { host, port }: DatabaseConnection,
-  answer: QueryResult & { readonly ok: false },
-): Failure {
-  const suspended = unitProcesses(unit).find(isSuspended);
-  if (suspended !== undefined) {
-    return hung(kind, suspended);
-  }
-  const text = `${kind.name} listens on tcp port ${port} but does not answer at ${host}: ${answer.text}`;
-  return new Failure('db-not-on-vip', `${text}; check ${kind.listenSetting}`);
 }
 
 async function stop(kind: ServerKind, { resource = registered, deadline, log }: DatabaseContext): Promise<void> {
@@ -200,7 +171,7 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
     // On dead storage a clean shutdown would block in a write, and then survive even SIGKILL. Kill the server instead: it recovers its log
     // at the next start.
     if (!storageAnswers) await killUnit(unit, deadline);
-    await shutDownServer(kind, { unit, data: started?.data }, deadline, storageAnswers ? undefined : killedMs);
+    await shutDownServer(kind, { unit, data: started?.data }, deadline, !storageAnswers);
   }
   try {
     // On a node that is set up, the units stay under cluster control, because reloading systemd would slow down every takeover.
@@ -220,22 +191,24 @@ function unitsOnSharedData(kind: ServerKind): string[] {
 }
 
 /**
- * Stops the server gracefully, then immediately, then with SIGKILL, and verifies that it no longer uses its data. @throws Failure
- * `unit-stop`, `db-stays`.
+ * Stops the server gracefully unless it hangs, then immediately, then with SIGKILL, and verifies that it no longer uses its data.
+ * @throws Failure `unit-stop`, `db-stays`.
  */
 async function shutDownServer(
   kind: ServerKind,
   { unit, data }: { unit: string; data?: string | undefined },
   deadline: Deadline,
-  politeMs = deadline.remaining() * gracefulFraction,
+  wasKilled = false,
 ): Promise<void> {
   // A stopped process (SIGSTOP) reacts to no signal but SIGKILL.
-  if (unitProcesses(unit).some(isSuspended)) await stopUnit(unit, deadline, suspendedMs);
-  else await stopUnit(unit, deadline, politeMs, kind.immediateStopSignal);
+  const hangs = unitProcesses(unit).some(isSuspended) || hasStalled(unit);
+  endStandstill(unit);
+  if (hangs || wasKilled) await stopUnit(unit, deadline, hungMs);
+  else await stopUnit(unit, deadline, deadline.remaining() * gracefulFraction, kind.immediateStopSignal);
   if (data === undefined) return;
   const holders = () => processesBelow(namesOfPath(data)).filter((pid) => kind.isServer(commandLine(pid)));
   for (const pid of holders()) killProcess(pid);
-  if (await waitUntil(() => holders().length === 0, deadline.within(10_000))) return;
+  if (await waitUntil(() => holders().length === 0, deadline.reserving(500).within(stallTimeoutMs()))) return;
   const pids = holders().join(', ');
   throw new Failure(
     'db-stays',
@@ -243,66 +216,55 @@ async function shutDownServer(
   );
 }
 
-/** Older log entries do not explain why a server has just ended, ms. */
-const recentLogMs = 120_000;
-
-/** Checks in /proc that the server's main process exists and is not stopped (SIGSTOP). Runs no program unless the server is down. */
-async function check(kind: ServerKind, { resource, deadline }: DatabaseContext): Promise<undefined> {
-  const { unit } = requireStarted(kind, resource);
-  const pids = unitProcesses(unit);
-  const main = pids.find((pid) => kind.isServer(commandLine(pid)) && !pids.includes(parentOf(pid) ?? 0));
-  if (main === undefined) {
-    const error = await unitError(unit, Date.now() - recentLogMs, deadline);
-    throw new Failure('db-down', `${kind.name} (unit ${unit}) does not run${error && `: ${error}`}`);
+/** Returns what degrades the server, and throws what fails it. Only the deep monitor has a `connection`. */
+async function monitor(
+  kind: ServerKind,
+  connection: DatabaseConnection | undefined,
+  context: DatabaseContext,
+): Promise<Problem | undefined> {
+  const { resource = registered, deadline } = context;
+  const server = memory.recall(resource);
+  if (!server) throw new Failure('db-down', `${kind.name} was not started on this node`);
+  let facts: DatabaseFacts = await observe(kind, server, connection, context);
+  // After a repair the server is still down for that mistake, and nothing else would start it.
+  if (facts.problem?.id === 'db-down') facts = { ...facts, mistake: facts.mistake ?? server.mistake };
+  if (connection && facts.mistake && !(await isUnmanaged(resource, deadline))) {
+    const tried = await tryStart(server, { ...context, deadline: deadline.within(deadline.remaining() / 2) });
+    facts = await observe(kind, server, connection, context, tried);
   }
-  if (isSuspended(main)) throw hung(kind, main);
-  return undefined;
+  if (facts.mistake !== server.mistake) attempt(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
+  if (connection && !facts.problem)
+    facts = { ...facts, mistake: await pendingMistake(kind, server, connection, context) };
+  const isTimed = isWaitedFor(facts) && !facts.lock;
+  if (connection && !isTimed) endStandstill(server.unit);
+  const standstill = isTimed ? noteStandstill(server.unit, progressOf(kind, server.unit)) : undefined;
+  const diagnosis = decide({ ...facts, standstill, load: facts.problem && measuredLoad() });
+  if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
+  return diagnosis;
+}
+
+/** An administrator may be working on the files of an unmanaged server. */
+async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
+  const { stateIfKnown } = await import('../pacemaker/fencing/node-state.js');
+  return (await stateIfKnown(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
+}
+
+/** What the server that the cluster has started on this node would reject at its next start. */
+export async function mistakeOfStarted(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
+  const server = memory.recall(registered);
+  return server && pendingMistake(kind, server, connection, context);
 }
 
 async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
   try {
-    const answer = await querySiteTable(kind, await xcatConnection(context.deadline), context);
-    return !answer.ok && answer.id === 'db-silent'
-      ? { id: 'xcatd-waits', message: `xcatd waits for ${answer.text}` }
-      : undefined;
+    const { problem, lock } = await queryWithLocks(kind, await xcatConnection(context.deadline), context, true);
+    if (lock) return { id: 'db-locked', message: lock };
+    if (!problem || ['db-access', 'db-connections', 'db-tables'].includes(problem.id)) return undefined;
+    return { id: 'xcatd-waits', message: `xcatd waits for its database (see xcat-db): ${problem.message}` };
   } catch {
     // The storage or the client program is missing, which says nothing about the server.
     return undefined;
   }
-}
-
-/** How long a server may be overloaded, or recovering from the loss of one of its processes, before it counts as unresponsive. */
-const recoveryMs = 30_000;
-
-async function checkDeeply(kind: ServerKind, context: DatabaseContext): Promise<Degradation | undefined> {
-  const connection = await xcatConnection(context.deadline);
-  const question = async () => {
-    await check(kind, context);
-    return querySiteTable(kind, connection, context);
-  };
-  let answer = await question();
-  const isOver = async () => {
-    if (answer.ok || !['db-starting', 'db-silent'].includes(answer.id)) return true;
-    answer = await question();
-    return answer.ok;
-  };
-  // Wait, because a restart would only begin the recovery again.
-  await waitUntil(isOver, context.deadline.within(recoveryMs), 1000);
-  if (answer.ok) return undefined;
-  // Only degraded, because neither a restart nor a failover would help. xCAT keeps working with its open connections; if it does not,
-  // xcat-services reports that.
-  if (answer.id === 'db-connections' || answer.id === 'db-access') return { id: answer.id, reason: answer.text };
-  throw failureOf(answer);
-}
-
-function requireStarted(kind: ServerKind, resource = registered): Server {
-  const started = memory.recall(resource);
-  if (started) return started;
-  throw new Failure('db-down', `${kind.name} was not started on this node`);
-}
-
-function hung({ name }: ServerKind, pid: number): Failure {
-  return new Failure('db-hung', `${name} hangs: its process ${pid} is stopped (SIGSTOP)`);
 }
 
 /** Returns xCAT's connection settings from cfgloc. @throws Failure `storage-*`. */

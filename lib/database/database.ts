@@ -1,5 +1,4 @@
 import type { Deadline } from '../ocf/deadline';
-import type { ReasonId } from '../ocf/exit-reasons';
 import type { Problem } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 
@@ -17,13 +16,7 @@ export interface DatabaseContext {
   readonly unit?: string | undefined;
 }
 
-/** A problem that makes the resource degraded rather than failed. */
-export interface Degradation {
-  readonly id: ReasonId;
-  readonly reason: string;
-}
-
-/** A database engine that xCAT can use. Failures are thrown as Failure. */
+/** A database engine that xCAT can use. Failures are thrown as Failure, and a check returns what only degrades it. */
 export interface Database {
   /** Starts the database, and returns once xCAT's tables can be used. */
   start(context: DatabaseContext): Promise<void>;
@@ -33,14 +26,14 @@ export interface Database {
    */
   stop(context: DatabaseContext): Promise<void>;
   /** A cheap check that the database is up, for the regular monitor. */
-  check(context: DatabaseContext): Promise<Degradation | undefined>;
+  check(context: DatabaseContext): Promise<Problem | undefined>;
   /**
    * Why xCAT would wait for the database: `xcatd-waits` if it does not answer at xCAT's address, or `db-locked` with the session that
-   * others wait for. The message is a whole exit reason. Takes at most two queries. Never throws.
+   * others wait for. The message is a whole exit reason. Takes up to twice `statementTimeoutMs`. Never throws.
    */
   whyWaiting(context: DatabaseContext): Promise<Problem | undefined>;
   /** Checks the data itself, for the monitor at depth 10. */
-  checkDeeply(context: DatabaseContext): Promise<Degradation | undefined>;
+  checkDeeply(context: DatabaseContext): Promise<Problem | undefined>;
   /**
    * Returns the part of the installed server's version that determines its data format, or undefined if there is no server or it reports
    * none. If several are installed, `expected` is preferred.

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { type CommandResult, failureCause, isInstalled, run, runOk } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { redact } from '../ocf/secrets';
-import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
+import { type ServerEngine, sharedConfigurationOf } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { sql as mariadbSql } from './mariadb/provision';
 import { runFirstInstalled, runMariadb } from './mariadb/server';
@@ -34,7 +34,7 @@ export const serverDumps: Readonly<Record<ServerEngine, ServerDumps>> = {
     dump: dumpMariadb,
     load: loadMariadb,
     problem: (directory, ...versions) => mariadbDumpProblem(join(directory, dumpName), ...versions),
-    configuration: async () => belowEtc('mariadb'),
+    configuration: async () => sharedConfigurationOf('mariadb'),
   },
 };
 
@@ -42,10 +42,6 @@ const dumpName = 'database.sql';
 const accountsName = 'accounts.sql';
 const dumpMs = 24 * 3600_000;
 const queryMs = 60_000;
-
-function belowEtc(engine: ServerEngine): string[] {
-  return serverPathsOf(engine).shared.filter((path) => path.startsWith('/etc/'));
-}
 
 function requireSuccess(what: string, result: CommandResult): void {
   if (result.code !== 0) throw new Error(`${what}: ${failureCause({ ...result, stdout: '' })}`);
@@ -84,7 +80,7 @@ async function postgresqlConfiguration(): Promise<string[]> {
   const { data } = await localServer(Deadline.in(queryMs));
   const names = (await runOk('ls', ['-1', '--', `${data}/`])).stdout.split('\n');
   const files = names.filter((name) => /\.(conf|crt|key)$|^conf\.d$/.test(name));
-  return [...belowEtc('postgresql'), ...files.map((name) => join(data, name))];
+  return [...sharedConfigurationOf('postgresql'), ...files.map((name) => join(data, name))];
 }
 
 /** These belong to the installation: another version cannot use them, and root has to keep its access while it loads the dump. */

@@ -1,6 +1,7 @@
 import { type CommandResult, failureCause } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
+import type { ReasonId } from '../ocf/exit-reasons';
+import { Failure, type Problem } from '../ocf/failure';
 import type { DatabaseConnection } from '../xcat/cfgloc';
 import type { ServerEngine } from '../xcat/database-servers';
 import type { PackageNames } from '../xcat/distribution';
@@ -14,27 +15,8 @@ export interface Server {
   readonly data: string;
 }
 
-/** Why a query failed: timeout, server still starting, too many connections, access denied, or xCAT's tables missing. */
-export type QueryFailureId = 'db-silent' | 'db-starting' | 'db-connections' | 'db-access' | 'db-tables';
-
-/** The result of a test query on xCAT's tables. */
-export type QueryResult =
-  | { readonly ok: true }
-  | { readonly ok: false; readonly id: QueryFailureId; readonly text: string };
-
-/** Converts a failed test query to a Failure. */
-export function failureOf({ id, text }: QueryResult & { readonly ok: false }): Failure {
-  return failures[id](text);
-}
-
-/** Written out, since test/unit/exit-reasons.test.ts looks for each id as the literal of a Failure. */
-const failures: Readonly<Record<QueryFailureId, (text: string) => Failure>> = {
-  'db-silent': (text) => new Failure('db-silent', text),
-  'db-starting': (text) => new Failure('db-starting', text),
-  'db-connections': (text) => new Failure('db-connections', text),
-  'db-access': (text) => new Failure('db-access', text),
-  'db-tables': (text) => new Failure('db-tables', text),
-};
+/** Runs a read-only query with a timeout. */
+type Query = (question: string, connection: DatabaseConnection, context: DatabaseContext) => Promise<CommandResult>;
 
 /** The behaviour that differs between database servers. */
 export interface ServerKind {
@@ -69,12 +51,21 @@ export interface ServerKind {
   readonly ownLog: (server: Server, deadline: Deadline) => Promise<string>;
   /** Removes files left by a crash that would keep the server from starting. Called when no process uses the data. */
   readonly removeStaleFiles?: (server: Server, context: DatabaseContext) => Promise<void>;
-  /** Runs a read-only query with a timeout. */
-  readonly query: (
-    question: string,
-    connection: DatabaseConnection,
-    context: DatabaseContext,
-  ) => Promise<CommandResult>;
+  /** Has the server's program read its configuration without starting, and returns its complaints. Never throws. */
+  readonly checkConfig: (server: Server, deadline: Deadline) => Promise<string>;
+  /** Asks a running server for the mistakes that `checkConfig` misses, as "FILE:LINE: error". */
+  readonly mistakesQuery?: string;
+  /** Over xCAT's connection. */
+  readonly query: Query;
+  /** As the server's superuser, through its socket. */
+  readonly adminQuery: Query;
+  /**
+   * Follows the waiting sessions of xCAT's account to the head of their chain of locks. Each row is "ID idle session of USER". If the
+   * server cannot tell which of several holds the lock, the likeliest comes first.
+   */
+  readonly lockQuery: (connection: DatabaseConnection) => string;
+  /** The command line with which root ends a session. */
+  readonly endSessionCommand: (id: string, connection: DatabaseConnection) => string;
   /** The column name `key`, quoted as this server requires. */
   readonly keyColumn: string;
   /** The query that lists settings under which a power cut or a kill loses committed transactions. */
@@ -82,15 +73,15 @@ export interface ServerKind {
   /** Text that the client adds to its error messages and that explains nothing. */
   readonly errorBoilerplate?: RegExp;
   /** Maps error messages to failure ids. Any other message counts as `db-silent`. */
-  readonly errorPatterns: readonly (readonly [RegExp, QueryFailureId])[];
+  readonly errorPatterns: readonly (readonly [RegExp, ReasonId])[];
 }
 
-/** Reads a row of xCAT's site table over the connection. @throws Failure `missing-program` (5). */
+/** Reads a row of xCAT's site table over the connection, and returns why that failed. @throws Failure `missing-program` (5). */
 export async function querySiteTable(
   kind: ServerKind,
   connection: DatabaseConnection,
   context: DatabaseContext,
-): Promise<QueryResult> {
+): Promise<Problem | undefined> {
   const { host, database } = connection;
   const question = `SELECT COUNT(*) FROM site WHERE ${kind.keyColumn} = 'xcatdport'`;
   const result = await kind.query(question, connection, context);
@@ -98,13 +89,14 @@ export async function querySiteTable(
     const [program] = kind.client.names;
     throw new Failure('missing-program', `${program} is not installed on this node`);
   }
-  if (result.code === 0 && result.stdout.trim() === '1') return { ok: true };
-  if (result.code === 0) return { ok: false, id: 'db-tables', text: `table site of database ${database} is empty` };
+  if (result.code === 0 && result.stdout.trim() === '1') return undefined;
+  if (result.code === 0) return { id: 'db-tables', message: `table site of database ${database} is empty` };
+  const known = kind.errorPatterns.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
+  const id = result.code === undefined ? 'db-waits' : known;
   // Drop the client's boilerplate, because Pacemaker truncates exit reasons.
   const words = failureCause({ ...result, stderr: result.stderr.replace(kind.errorBoilerplate ?? '', '') });
-  const said = result.timedOut ? `no answer within ${context.statementTimeoutMs} ms` : words;
-  const id = kind.errorPatterns.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';
-  return { ok: false, id, text: `${kind.name} at ${host}: ${said}` };
+  const said = id === 'db-waits' ? `no answer within ${context.statementTimeoutMs} ms` : words;
+  return { id, message: `${kind.name} at ${host}: ${said}` };
 }
 
 /** Describes the settings under which a power cut or a kill loses committed transactions. Never throws. */

@@ -9,6 +9,8 @@ interface ExitReason {
   readonly onlyDegrades: boolean;
   /** The retry timer clears the failure. Otherwise it needs an administrator. */
   readonly isRetried: boolean;
+  /** A resource that is degraded for this reason could not start again, on any node. */
+  readonly preventsStart?: true;
   /** For a service's problem: `shared data` is the same on every node, and `host or configuration` needs a look at the files. */
   readonly cause?: 'shared data' | 'host or configuration';
 }
@@ -33,7 +35,7 @@ const table = {
 
   // xcat-vip
   'vip-taken': transient,
-  'vip-duplicate': degraded,
+  'vip-duplicate': { ...degraded, preventsStart: true },
   'vip-tentative': transient,
   'vip-elsewhere': transient,
   'vip-gone': { ...transient, code: ReturnCode.notRunning },
@@ -74,7 +76,7 @@ const table = {
   bind: transient,
 
   // xcat-db
-  'bad-cfgloc': permanent,
+  'bad-cfgloc': { ...permanent, preventsStart: true },
   'database-mismatch': permanent,
   'sqlite-tables': permanent,
   'sqlite-damaged': permanent,
@@ -89,10 +91,14 @@ const table = {
   'db-not-on-vip': permanent,
   'db-hung': transient,
   'db-silent': transient,
+  'db-waits': degraded,
+  'db-busy': degraded,
   'db-locked': degraded,
+  // After a start with this code Pacemaker moves nothing, and the retry timer tries again in place.
+  'db-config': { ...degraded, code: ReturnCode.configured, preventsStart: true },
   'db-starting': transient,
   'db-connections': transient,
-  'db-access': permanent,
+  'db-access': { ...permanent, preventsStart: true },
   'db-tables': permanent,
   'db-stays': transient,
 
@@ -201,7 +207,8 @@ export type ReasonId = keyof typeof table;
 
 export const exitReasons: Readonly<Record<ReasonId, ExitReason>> = table;
 
-/** Whether a text is an id of this release. Another release may have written it. */
-export function isReasonId(text: string): text is ReasonId {
-  return Object.hasOwn(table, text);
+/** The id of an exit reason as Pacemaker records it, "[id] text". Undefined if only another release knows it. */
+export function idOfReason(reason: string): ReasonId | undefined {
+  const id = /^\[([a-z-]+)\]/.exec(reason)?.[1] ?? '';
+  return Object.hasOwn(table, id) ? (id as ReasonId) : undefined;
 }

@@ -80,3 +80,8 @@ export function serverPathsOf(engine: ServerEngine, { family }: Distribution = t
   const { places } = databaseServers[engine];
   return family === 'unknown' ? places.unknown() : places[family];
 }
+
+/** The shared directories that hold a server's configuration apart from its data. */
+export function sharedConfigurationOf(engine: ServerEngine): string[] {
+  return serverPathsOf(engine).shared.filter((path) => path.startsWith('/etc/'));
+}

@@ -16,6 +16,23 @@ testServer(
     needsRestart: false,
     holdConnection: ['mariadb', '-u', 'root', '--unbuffered', '-Ne', "SELECT 'held'; SELECT SLEEP(61)"],
     connections: 10,
+    client: ['mariadb', 'xcatdb'],
+    lockChains: [
+      ['LOCK TABLES site WRITE'],
+      ['BEGIN; SELECT COUNT(*) FROM site', "ALTER TABLE site COMMENT ''"],
+      [
+        'BEGIN; UPDATE other SET a = 2',
+        'BEGIN; SELECT COUNT(*) FROM site; UPDATE other SET a = 3',
+        "ALTER TABLE site COMMENT ''",
+      ],
+    ],
+    settledSessions: `SELECT COUNT(*) FROM information_schema.processlist WHERE db = 'xcatdb' AND user = 'root' AND time_ms > 200`,
+    mistakes: [
+      ['/etc/mysql/mariadb.conf.d/60-site.cnf', '[mysqld]\nmax_conections = 5'],
+      ['/etc/mysql/mariadb.conf.d/60-site.cnf', '[mysqld]\ninnodb_buffer_pool_size = 1Q'],
+      ['/etc/mysql/conf.d/site.cnf', '[mysqld]\nmax-connections = 1,000'],
+    ],
+    lackOfHost: ['/etc/mysql/conf.d/site.cnf', '[mysqld]\nplugin_load_add = absent\nabsent = force'],
     cases: {},
   },
   'node',

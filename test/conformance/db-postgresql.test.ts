@@ -27,6 +27,22 @@ const postgresql: ServerUnderTest = {
   },
   holdConnection: ['psql', '-d', 'xcatdb', '-Atc', "SELECT 'held'", '-c', 'SELECT pg_sleep(61)'],
   connections: 2,
+  client: ['runuser', '-u', 'postgres', '--', 'psql', '-d', 'xcatdb'],
+  lockChains: [
+    ['BEGIN; SELECT COUNT(*) FROM site', 'VACUUM FULL site'],
+    ['BEGIN; UPDATE other SET a = 2', 'BEGIN; SELECT COUNT(*) FROM site; UPDATE other SET a = 3', 'VACUUM FULL site'],
+    // This also blocks every login to the database.
+    ['BEGIN; LOCK pg_class'],
+  ],
+  settledSessions: `SELECT COUNT(*) FROM pg_stat_activity WHERE datname = 'xcatdb' AND usename = 'postgres' AND backend_type = 'client backend'
+    AND (wait_event_type = 'Lock' OR state = 'idle in transaction' AND query !~ '^BEGIN')`,
+  mistakes: [
+    ['/etc/postgresql/15/main/postgresql.conf', 'max_connections = 1,000'],
+    ['/etc/postgresql/15/main/pg_hba.conf', 'host all all 10.0.0.1/32 md6'],
+    ['/etc/postgresql/15/main/conf.d/site.conf', '# shared_buffers\nshared_buffers = 1G'],
+    ['/etc/postgresql/15/main/postgresql.conf', "include 'missing.conf'"],
+  ],
+  lackOfHost: ['/etc/postgresql/15/main/conf.d/site.conf', "lc_time = 'xx_YY.UTF-8'"],
   cases: {
     'start succeeds if a stale pid file names another process of the same user': recycledPid,
   },

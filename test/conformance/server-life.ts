@@ -5,12 +5,13 @@ import { access } from './servers/access';
 import { data } from './servers/data';
 import { life } from './servers/life';
 import { attach, call, detach, isGone, type ServerUnderTest, vip } from './servers/stage';
+import { waits } from './servers/waits';
 
 /** Runs all cases for a server, with the address up and the data attached. They take minutes, so each server uses only one runtime. */
 export function testServer(server: ServerUnderTest, runtime: Runtime): void {
   const lab = agentNode(`db-${server.engine}`, { setUp: true, engine: server.engine });
   const chosen = process.env.CONFORMANCE_CASE ?? '';
-  const cases = { ...life, ...access, ...data, ...server.cases };
+  const cases = { ...life, ...access, ...waits, ...data, ...server.cases };
   test(`xcat-db with ${server.engine}, built for ${runtime}`, async (t) => {
     const agents = await lab;
     await agents.install(runtime);

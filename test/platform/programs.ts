@@ -58,6 +58,7 @@ const base: readonly Package[] = [
       mount: `-o -t --bind --internal-only --make-private --make-rprivate --make-shared --no-canonicalize --no-mtab`,
       nsenter: launcher('--mount --target'),
       runuser: launcher('-u'),
+      setpriv: launcher('--clear-groups --regid --reuid'),
       umount: '--internal-only --lazy --no-canonicalize --no-mtab --recursive',
       unshare: launcher('--mount --propagation=slave --uts'),
       wipefs: '--all --json --no-act --output --types',
@@ -98,8 +99,8 @@ const base: readonly Package[] = [
   {
     checkedIn: 'grep 2.21',
     programs: {
-      grep: `-I -e --devices=skip --files-with-matches --fixed-strings --ignore-case --max-count --no-filename --no-messages --null
-        --only-matching --perl-regexp --recursive --regexp --text --with-filename --word-regexp`,
+      grep: `-I -e --devices=skip --files-with-matches --fixed-strings --ignore-case --line-number --max-count --no-filename --no-messages
+        --null --only-matching --perl-regexp --recursive --regexp --text --with-filename --word-regexp`,
       // It passes them to grep.
       zgrep: '-E -a -h',
     },
@@ -229,7 +230,7 @@ const services: readonly Package[] = [
     programs: {
       initdb: '-D --auth',
       pg_dumpall: '--clean --if-exists --no-password --port',
-      postgres: '--version',
+      postgres: '-C -D --version',
       psql: '-A -U -X -c -d -h -p -q -t -v -w',
     },
   },
@@ -240,7 +241,7 @@ const services: readonly Package[] = [
       --skip-column-names`,
       'mariadb-dump mysqldump': `--add-drop-database --databases --events --hex-blob --no-tablespaces --protocol --routines
       --single-transaction`,
-      'mariadbd mysqld': '--version',
+      'mariadbd mysqld': '--datadir --help --skip-log-bin --verbose --version',
       my_print_defaults: '--mysqld',
     },
   },

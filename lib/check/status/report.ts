@@ -2,6 +2,7 @@ import { isBesideGroup } from '../../cluster/configuration/followers';
 import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { remedy } from '../../cluster/remedy';
 import { storageIds } from '../../cluster/state/dependencies';
+import { groupFailures } from '../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
 import { failCounts, groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
@@ -35,7 +36,6 @@ import {
   replicaNodes,
   replicationReport,
 } from '../../site/rules/replication';
-import { groupFailures } from '../../site/rules/running';
 import { nodeFinding, shutdownLockFinding, successors, takeoverObstacles } from '../../site/rules/takeover-obstacles';
 import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data';
 import { isGroupInTransition, isMountedElsewhere, settingsOrSkip, siteQuestions } from '../../site/site';

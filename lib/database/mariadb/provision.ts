@@ -26,7 +26,7 @@ import {
 import { fillTables } from '../sqlite-migration';
 import { missingPrivileges } from './grants';
 import { configuredLocations, locationsInVariables, locationsQuery } from './locations';
-import { mariadb, mariadbUnits, runMariadb } from './server';
+import { mariadb, mariadbUnits, runMariadb, text } from './server';
 
 const account = 'xcatadmin';
 
@@ -224,10 +224,6 @@ async function grantAccess(hosts: readonly string[], password: string, deadline:
     await sql(`CREATE USER IF NOT EXISTS '${account}'@'${host}' IDENTIFIED BY ${text(password)}`, deadline);
     await sql(`GRANT ALL ON ${databaseName}.* TO '${account}'@'${host}'`, deadline);
   }
-}
-
-function text(value: string): string {
-  return `'${value.replace(/[\\']/g, '\\$&')}'`;
 }
 
 async function close(before: OriginalServerState, hosts: readonly string[], deadline: Deadline): Promise<void> {

@@ -8,7 +8,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import type { DatabaseConnection } from '../../xcat/cfgloc';
-import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
+import { databaseServers, serverPathsOf, sharedConfigurationOf } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
@@ -36,13 +36,23 @@ export const mariadb: ServerKind = {
   version: async (context) => (await installedVersion(context))?.join('.'),
   requireFittingVersion,
   ownLog,
+  checkConfig,
   query,
+  adminQuery: (question, _connection, { deadline, statementTimeoutMs }) =>
+    runMariadb(['--batch', '--skip-column-names', '--protocol=socket', '-e', question], {
+      deadline,
+      timeoutMs: statementTimeoutMs + 1000,
+    }),
+  lockQuery,
+  endSessionCommand: (id) => `${isInstalled('mariadb') ? 'mariadb' : 'mysql'} -e 'KILL ${id}'`,
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
     UNION ALL SELECT CONCAT('table ', table_name, ' has ENGINE=', engine) FROM information_schema.tables WHERE table_schema = DATABASE() AND engine <> 'InnoDB'`,
   // Matched by error number, because the messages may be translated.
   errorPatterns: [
+    [/ERROR 20\d\d .*\b110\b\)?$/m, 'db-waits'], // ETIMEDOUT
+    [/ERROR (1205|1969)\b/, 'db-busy'],
     [/ERROR (1040|1203|1226)\b/, 'db-connections'],
     [/ERROR (1044|1045|1049|1130|1142|1698)\b/, 'db-access'],
     [/ERROR 1146\b/, 'db-tables'],
@@ -77,8 +87,8 @@ async function requireFittingVersion({ data }: Server, context: DatabaseContext)
   const ofData = await versionOfData(data, context);
   const installed = await installedVersion(context);
   if (!ofData || !installed || compare(installed, ofData) >= 0) return;
-  const text = `${data} is of MariaDB ${ofData.join('.')}, this node has ${installed.join('.')}`;
-  throw new Failure('db-version', `${text}; install the same version on both nodes`);
+  const versions = `${data} is of MariaDB ${ofData.join('.')}, this node has ${installed.join('.')}`;
+  throw new Failure('db-version', `${versions}; install the same version on both nodes`);
 }
 
 /** The upgrade of the system tables that is due because the installed server is of a newer series than the data. @throws Failure `storage-*`. */
@@ -104,8 +114,7 @@ type Version = readonly [major: number, minor: number];
 /** Returns the version that mariadb-upgrade recorded in the data directory, under the file's current or former name. */
 async function versionOfData(data: string, { deadline }: DatabaseContext): Promise<Version | undefined> {
   for (const name of ['mariadb_upgrade_info', 'mysql_upgrade_info']) {
-    const text = await sharedStorage(data, deadline).read(join(data, name));
-    const version = versionIn(text ?? '');
+    const version = versionIn((await sharedStorage(data, deadline).read(join(data, name))) ?? '');
     if (version) return version;
   }
   return undefined;
@@ -125,6 +134,37 @@ const serverPrograms = ['mariadbd', 'mysqld', '/usr/libexec/mariadbd', '/usr/lib
 
 async function installedVersion({ deadline }: DatabaseContext): Promise<Version | undefined> {
   return versionIn((await runFirstInstalled(serverPrograms, ['--version'], { deadline, timeoutMs: 5000 })).stdout);
+}
+
+/** The server reads its options before it prints its help. The other arguments keep it away from the files of the one that runs. */
+async function checkConfig(_server: Server, deadline: Deadline): Promise<string> {
+  // Enterprise Linux keeps the option files on each host.
+  if (sharedConfigurationOf('mariadb').length === 0) return '';
+  const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
+  return (await runFirstInstalled(serverPrograms, words, { deadline, timeoutMs: 5000 })).stderr;
+}
+
+/**
+ * InnoDB names the holder of a row lock. Without a plugin, nothing names that of a metadata lock or of LOCK TABLES, so every client that
+ * does not wait for one itself may be the holder.
+ */
+function lockQuery({ user, database }: DatabaseConnection): string {
+  return `WITH RECURSIVE
+    sessions AS (SELECT id, user, db, command, time, trx_id, COALESCE(state, '') RLIKE '^Waiting for .*(lock|table flush)$' AS is_queued
+      FROM information_schema.processlist LEFT JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
+      WHERE id <> CONNECTION_ID() AND command IN ('Sleep', 'Query', 'Execute')),
+    waits AS (SELECT w.id AS waiter, h.id AS holder FROM sessions w, sessions h WHERE w.is_queued AND NOT h.is_queued
+      OR (w.trx_id, h.trx_id) IN (SELECT requesting_trx_id, blocking_trx_id FROM information_schema.innodb_lock_waits)),
+    chain AS (SELECT holder FROM waits JOIN sessions ON id = waiter WHERE user = ${text(user)}
+      UNION SELECT waits.holder FROM waits JOIN chain ON waiter = chain.holder)
+    SELECT CONCAT(id, IF(command = 'Sleep', ' idle', ' busy'), ' session of ', user) FROM sessions JOIN chain ON id = holder
+    WHERE id NOT IN (SELECT waiter FROM waits)
+    ORDER BY user = ${text(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${text(database)}, trx_id IS NULL, time DESC`;
+}
+
+/** Quotes a text for SQL. */
+export function text(value: string): string {
+  return `'${value.replace(/[\\']/g, '\\$&')}'`;
 }
 
 /** Runs the client as `mariadb`, or under its former name `mysql`. */

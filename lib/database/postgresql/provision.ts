@@ -21,7 +21,7 @@ import {
 import type { Server } from '../server-kind';
 import { fillTables } from '../sqlite-migration';
 import { pgdgProgram, pgdgVersionOf, pgdgVersions, psqlProgram } from './installed-servers';
-import { hasClusters, postgresql } from './server';
+import { hasClusters, postgresql, text } from './server';
 
 const account = 'xcatadm';
 /** Marks our lines in pg_hba.conf: those of the set-up, and those that stay after its removal. */
@@ -305,10 +305,6 @@ async function drop(deadline: Deadline): Promise<void> {
   await sql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${databaseName}'`, deadline);
   await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
   await sql(`DROP ROLE IF EXISTS ${account}`, deadline);
-}
-
-function text(value: string): string {
-  return `'${value.replaceAll("'", "''")}'`;
 }
 
 async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {

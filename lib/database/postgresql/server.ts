@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { namesIn } from '../../host/files/local-file';
 import { withSecretFile } from '../../host/files/secret-file';
 import { errorLine } from '../../host/programs/error-line';
 import { identify } from '../../host/programs/processes';
@@ -11,11 +12,13 @@ import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { cfglocFile, type DatabaseConnection, parseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
+import { sharedMistake } from '../config-mistakes';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
 import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOf, serverUnits } from './installed-servers';
 
 const template = 'postgresql';
+const debianPrograms = '/usr/lib/postgresql';
 
 /** PostgreSQL, as configured by pgsqlsetup. */
 export const postgresql: ServerKind = {
@@ -40,7 +43,21 @@ export const postgresql: ServerKind = {
   requireFittingVersion,
   ownLog,
   removeStaleFiles,
+  checkConfig,
+  // A rule that has an error but still a type, such as hostssl without SSL, does not prevent a start. Version 16 can include files.
+  mistakesQuery: `SELECT COALESCE(to_json(r)->>'file_name', current_setting('hba_file')) || ':' || line_number || ': ' || error
+    FROM pg_hba_file_rules r WHERE type IS NULL`,
   query,
+  adminQuery,
+  // A session that waits during its login is not yet in pg_stat_activity. Only a superuser sees the state of other accounts' sessions.
+  lockQuery: ({ user }) => `WITH RECURSIVE chain(pid) AS (
+      SELECT unnest(pg_blocking_pids(pid)) FROM pg_locks
+        WHERE NOT granted AND pid NOT IN (SELECT pid FROM pg_stat_activity WHERE usename <> ${text(user)})
+      UNION SELECT unnest(pg_blocking_pids(pid)) FROM chain)
+    SELECT concat_ws(' ', pid, replace(substring(state FROM '^idle|^active'), 'active', 'busy'), 'session of', COALESCE(usename, 'PostgreSQL'))
+    FROM chain JOIN pg_stat_activity USING (pid) WHERE pg_blocking_pids(pid) = '{}' ORDER BY xact_start LIMIT 1`,
+  endSessionCommand: (id, { port }) =>
+    `runuser -u postgres -- psql${port === databaseServers.postgresql.port ? '' : ` -p ${port}`} -c 'SELECT pg_terminate_backend(${id})'`,
   keyColumn: '"key"',
   riskySettingsQuery: `SELECT name || '=off' FROM pg_settings WHERE name IN ('fsync', 'synchronous_commit', 'full_page_writes') AND setting = 'off'`,
   // Parts of psql's errors that only name the server and the password file.
@@ -48,6 +65,8 @@ export const postgresql: ServerKind = {
     /psql: error: |connection to server at "[^"]*"( \([^)]*\))?, port \d+ failed: |password retrieved from file "[^"]*"/g,
   // These match English messages. The server uses the language in lc_messages.
   errorPatterns: [
+    [/timeout expired|timed out/i, 'db-waits'],
+    [/due to (statement|lock) timeout/i, 'db-busy'],
     [/too many clients|too many connections|remaining connection slots/i, 'db-connections'],
     [/is starting up|shutting down|not yet accepting|in recovery mode/i, 'db-starting'],
     [/relation "site" does not exist/i, 'db-tables'],
@@ -100,6 +119,8 @@ async function findCluster({ port }: DatabaseConnection, { unit, deadline }: Dat
   // Found by its slash, because the owner column before it is empty if that UID has no account on this node.
   const data = found?.find((word) => word.startsWith('/')) ?? '';
   if (found) return { unit: `${template}@${version}-${name}`, data };
+  const mistake = await sharedMistake('postgresql', answer.stderr, deadline);
+  if (mistake) throw new Failure('db-config', `${mistake}; PostgreSQL is down`);
   const wanted = unit === undefined ? `with port ${port}, which /etc/xcat/cfgloc names` : `with the unit ${unit}`;
   const error = errorLine(answer.stderr);
   throw new Failure(
@@ -125,14 +146,13 @@ async function version(context: DatabaseContext, expected?: string): Promise<str
 /** PostgreSQL of one major version cannot work on the data of another. */
 async function requireFittingVersion({ unit, data }: Server, context: DatabaseContext): Promise<void> {
   const file = join(data, 'PG_VERSION');
-  const text = await sharedStorage(data, context.deadline).read(file);
-  if (text === null) {
+  const ofData = (await sharedStorage(data, context.deadline).read(file))?.trim();
+  if (ofData === undefined) {
     throw new Failure(
       'db-no-data',
       `${data} is not a data directory of PostgreSQL (no PG_VERSION); is the right data attached?`,
     );
   }
-  const ofData = text.trim();
   const installed = await installedVersion(unit, context);
   if (installed === undefined || installed === ofData) return;
   // SUSE installs versions side by side; its unit starts the one that fits the data.
@@ -161,14 +181,28 @@ async function ownLog({ data }: Server, deadline: Deadline): Promise<string> {
  * message. Undefined when the server does not say.
  */
 async function installedVersion(unit: string, { deadline }: DatabaseContext): Promise<string | undefined> {
-  const ofCluster = /@([\d.]+)-/.exec(unit)?.[1];
-  const named = ofCluster ?? pgdgVersionOf(unit);
-  if (named !== undefined) {
-    const program = ofCluster ? `/usr/lib/postgresql/${named}/bin/postgres` : pgdgProgram(named, 'postgres');
-    return existsSync(program) ? named : `no server of version ${named}`;
-  }
+  const { program, version: named } = programOf(unit);
+  if (named !== undefined) return existsSync(program) ? named : `no server of version ${named}`;
   const answer = await run('postgres', ['--version'], { deadline, timeoutMs: 5000 });
   return /\) (\d+)/.exec(answer.stdout)?.[1];
+}
+
+/** The server program of a unit. A cluster of Debian has its configuration outside the data directory. */
+function programOf(unit: string): { program: string; version?: string | undefined; configuration?: string } {
+  const [, ofCluster, name] = /@([\d.]+)-(.+)/.exec(unit) ?? [];
+  const version = ofCluster ?? pgdgVersionOf(unit);
+  if (!ofCluster) return { program: version ? pgdgProgram(version, 'postgres') : 'postgres', version };
+  return {
+    program: `${debianPrograms}/${version}/bin/postgres`,
+    version,
+    configuration: `/etc/postgresql/${version}/${name}`,
+  };
+}
+
+/** With -C first, the server also runs as root, and only reads its settings. */
+async function checkConfig({ unit, data }: Server, deadline: Deadline): Promise<string> {
+  const { program, configuration = data } = programOf(unit);
+  return (await run(program, ['-C', 'port', '-D', configuration], { deadline, timeoutMs: 5000 })).stderr;
 }
 
 /**
@@ -177,8 +211,7 @@ async function installedVersion(unit: string, { deadline }: DatabaseContext): Pr
  */
 async function removeStaleFiles({ data }: Server, { deadline, log }: DatabaseContext): Promise<void> {
   const path = join(data, 'postmaster.pid');
-  const text = await sharedStorage(data, deadline).read(path);
-  const pid = Number(text?.split('\n')[0]);
+  const pid = Number((await sharedStorage(data, deadline).read(path))?.split('\n')[0]);
   if (!(pid > 0) || identify(pid) === undefined) return;
   log.info(`${path} names process ${pid}, which is not PostgreSQL's (a crash left it): removing it`);
   await sharedStorage(data, deadline).remove(path);
@@ -192,10 +225,28 @@ function query(question: string, connection: DatabaseConnection, context: Databa
   const settings = `-c statement_timeout=${statementTimeoutMs} -c default_transaction_read_only=on`;
   const secret = `*:*:*:*:${password.replace(/[\\:]/g, '\\$&')}\n`;
   return withSecretFile(secret, (file) =>
-    run(psqlProgram(), [...words, '-c', question], {
+    run(queryProgram(), [...words, '-c', question], {
       deadline,
       timeoutMs: statementTimeoutMs + 1000,
       env: { PGPASSFILE: file, PGOPTIONS: settings, PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)) },
     }),
   );
+}
+
+/** Uses setpriv, because runuser would write to the authentication log at every monitor. */
+function adminQuery(question: string, { port }: DatabaseConnection, context: DatabaseContext): Promise<CommandResult> {
+  const psql = [queryProgram(), '-X', '-w', '-q', '-A', '-t', '-p', String(port), '-d', 'postgres', '-c', question];
+  const options = { deadline: context.deadline, timeoutMs: context.statementTimeoutMs + 1000 };
+  return run('setpriv', ['--reuid=postgres', '--regid=postgres', '--clear-groups', '--', ...psql], options);
+}
+
+/** Debian's psql is a Perl script that runs the newest version. It takes five times as long, and fails on a mistake in postgresql.conf. */
+function queryProgram(): string {
+  const versions = namesIn(debianPrograms).sort((one, other) => Number(other) - Number(one));
+  return versions.map((version) => `${debianPrograms}/${version}/bin/psql`).find(existsSync) ?? psqlProgram();
+}
+
+/** Quotes a text for SQL. */
+export function text(value: string): string {
+  return `'${value.replaceAll("'", "''")}'`;
 }

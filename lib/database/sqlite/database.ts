@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorLine } from '../../host/programs/error-line';
+import { measuredLoad } from '../../host/standstill';
 import { sharedStorage } from '../../host/storage/storage';
-import { Failure } from '../../ocf/failure';
+import { waitUntil } from '../../ocf/deadline';
+import { Failure, type Problem } from '../../ocf/failure';
 import { configurationDirectory } from '../../xcat/layout';
-import type { Database, DatabaseContext, Degradation } from '../database';
+import type { Database, DatabaseContext } from '../database';
 
 /** The tables that xcatd cannot start without, one file each. */
 const tableFiles = ['site.sqlite', 'policy.sqlite', 'nodelist.sqlite'].map((file) =>
@@ -19,8 +21,13 @@ export const sqlite: Database = {
     const { awaitDatabaseFiles } = await import('../../host/storage/delegations.js');
     await awaitDatabaseFiles(configurationDirectory, context.deadline);
     await requireTables(context);
-    const lock = await checkIntegrity(context, 'mayRecover');
-    if (lock) throw new Failure('sqlite-locked', lock.reason);
+    let lock: Problem | undefined;
+    const isFree = async () => {
+      lock = await checkIntegrity(context, 'mayRecover');
+      return lock === undefined;
+    };
+    await waitUntil(isFree, context.deadline.reserving(3 * context.statementTimeoutMs));
+    if (lock) throw new Failure(lock.id, lock.message);
   },
 
   /** There is no server to stop; xcatd, the only user of the files, is a later resource of the group and stopped by now. */
@@ -31,7 +38,7 @@ export const sqlite: Database = {
     return undefined;
   },
 
-  whyWaiting: async () => undefined,
+  whyWaiting: async () => (await import('./locks.js')).lockHolder(),
 
   async checkDeeply(context) {
     await requireTables(context);
@@ -53,28 +60,36 @@ async function requireTables({ deadline }: DatabaseContext): Promise<void> {
 
 /**
  * Checks the tables for damage. After a power cut a journal may need to be rolled back, which is a write: a start may do that, a monitor
- * must not. Returns a degradation if a table is locked. @throws Failure `sqlite-damaged`, `storage-hung`.
+ * must not. Returns a problem if a table is locked, or its check has not finished. @throws Failure `sqlite-damaged`.
  */
 async function checkIntegrity(
   { deadline, log, statementTimeoutMs }: DatabaseContext,
   access: 'readOnly' | 'mayRecover',
-): Promise<Degradation | undefined> {
+): Promise<Problem | undefined> {
   if (!existsSync(program)) {
     log.debug('sqlite3 is not installed: the tables are not checked for damage');
     return undefined;
   }
   const flags = access === 'readOnly' ? ['-batch', '-readonly'] : ['-batch'];
-  const check = async (file: string): Promise<Degradation | undefined> => {
+  const check = async (file: string): Promise<Problem | undefined> => {
     const words = [program, ...flags, '-cmd', `.timeout ${Math.floor(statementTimeoutMs * 0.8)}`, file];
     const query = [...words, 'PRAGMA quick_check(1)'];
-    // sqlite3 may wait for the lock twice, for the schema and for the check. A busy table must not be taken for hung storage.
-    const result = await sharedStorage(configurationDirectory, deadline, 2 * statementTimeoutMs + 2000).run(query);
+    // sqlite3 may wait for the lock twice, for the schema and for the check.
+    const limitMs = access === 'readOnly' ? 2 * statementTimeoutMs + 2000 : deadline.remaining();
+    // A large table on a slow disk takes long too. Whether the storage hangs is for xcat-shareddata to say.
+    const result = await sharedStorage(configurationDirectory, deadline, limitMs)
+      .run(query)
+      .catch((error: unknown) => {
+        const isLate = error instanceof Failure && ['storage-waits', 'storage-hung', 'timeout'].includes(error.id);
+        if (!isLate || access !== 'readOnly') throw error;
+      });
+    if (!result) return { id: 'db-waits', message: `the check of ${file} has not finished; ${measuredLoad()}` };
     if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
     const said = errorLine(result.stderr, result.stdout);
     if (/database is locked|database is busy/i.test(said)) {
       return {
         id: 'sqlite-locked',
-        reason: `${file} is locked for longer than ${statementTimeoutMs} ms; find the process: fuser -v ${file}`,
+        message: `${file} is locked for longer than ${statementTimeoutMs} ms; find the process: fuser -v ${file}`,
       };
     }
     // The table is not damaged: it has a hot journal, which the next writer rolls back.

@@ -34,9 +34,9 @@ export async function unitError(unit: string, since: number, deadline: Deadline,
 }
 
 /** What a unit's processes have logged during its last run, without secrets. */
-export async function lastRunText(unit: string, deadline: Deadline): Promise<string> {
+export async function lastRunText(unit: string, deadline: Deadline, since = 0): Promise<string> {
   await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
-  const own = lastRun(await recentLines(unit, deadline)).filter(({ byManager }) => !byManager);
+  const own = lastRun(await recentLines(unit, deadline, since)).filter(({ byManager }) => !byManager);
   return own.map(({ text }) => redact(text)).join('\n');
 }
 

@@ -1,3 +1,4 @@
+import { mistakeOfStarted } from '../../database/database-server';
 import { databaseFor, serverKinds } from '../../database/engines';
 import { filesOutside } from '../../database/outside-files';
 import type { FileLocation } from '../../database/provision';
@@ -5,6 +6,7 @@ import { provisionFor } from '../../database/provisions';
 import { querySiteTable, riskySettings } from '../../database/server-kind';
 import { addressesOf } from '../../host/names/resolver';
 import type { Deadline } from '../../ocf/deadline';
+import type { ReasonId } from '../../ocf/exit-reasons';
 import { messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
 import { corosyncNodes } from '../../pacemaker/corosync';
@@ -22,8 +24,8 @@ function contextOf(deadline: Deadline) {
 interface DatabaseAnswer {
   /** Why the query failed; undefined if it succeeded. */
   readonly problem: string | undefined;
-  /** It answers, but denies xCAT access from here. */
-  readonly denied: boolean;
+  /** The exit reason that xcat-db would give for a server's problem. */
+  readonly id?: ReasonId;
   /** Server settings with which a crash loses committed transactions. */
   readonly risks: readonly string[];
 }
@@ -40,13 +42,15 @@ export async function databaseAnswer(
   const context = contextOf(deadline);
   if (engine === 'sqlite') {
     const problem = await databaseFor(engine).checkDeeply(context).catch(messageOf);
-    return { problem: typeof problem === 'string' ? problem : problem?.reason, denied: false, risks: [] };
+    return { problem: typeof problem === 'string' ? problem : problem?.message, risks: [] };
   }
   const connection = parseConnection((await cfglocText(directory, deadline)) ?? '');
-  const answer = await querySiteTable(serverKinds[engine], connection, context);
-  if (!answer.ok) return { problem: answer.text, denied: answer.id === 'db-access', risks: [] };
-  const risks = await riskySettings(serverKinds[engine], connection, context);
-  return { problem: undefined, denied: false, risks };
+  const kind = serverKinds[engine];
+  const failed = await querySiteTable(kind, connection, context);
+  const mistake = failed?.id === 'db-waits' ? undefined : await mistakeOfStarted(kind, connection, context);
+  if (mistake) return { problem: mistake, id: 'db-config', risks: [] };
+  if (failed) return { problem: failed.message, id: failed.id, risks: [] };
+  return { problem: undefined, risks: await riskySettings(kind, connection, context) };
 }
 
 /**

@@ -3,6 +3,7 @@ import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, registeredCluster, requireActive, requireFinished, settingsOrSkip } from '../site';
+import { startObstacle } from './takeover-obstacles';
 
 const dayMs = 24 * 3600_000;
 /** A weekly backup is not overdue yet. */
@@ -35,15 +36,11 @@ export const databaseChecks: readonly Check[] = [
       if (registeredCluster(facts).situation.activeNode === undefined)
         throw new NotApplicable('there is no management node now');
     }
-    const { problem: why, denied } = valueOrSkip(facts.databaseAnswer);
+    const { problem: why, id } = valueOrSkip(facts.databaseAnswer);
     if (why === undefined)
       return ok(facts.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
-    if (denied) {
-      return problem(
-        why,
-        'xcat-db cannot start here: run xcatha-setup on the management node again, which gives access',
-      );
-    }
+    const remedy = startObstacle(id, why)?.remedy;
+    if (remedy) return problem(why, remedy);
     const advice = 'docs/exit-reasons.md, xcat-db; the server must listen at the virtual address and accept both nodes';
     return (facts.role === 'active' ? problem : warning)(why, advice);
   }),

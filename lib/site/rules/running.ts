@@ -1,42 +1,12 @@
 import { remedy } from '../../cluster/remedy';
-import { type DegradedResult, deferredResults } from '../../cluster/state/deferred-results';
-import { storageIds } from '../../cluster/state/dependencies';
-import { failCounts, isFailureOutdated, operations } from '../../cluster/state/history';
-import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
-import { ReturnCode } from '../../ocf/return-codes';
+import { groupFailures, neededIds } from '../../cluster/state/failures';
+import { failCounts } from '../../cluster/state/history';
+import { failedText, isStarted } from '../../cluster/state/situation';
 import { NotApplicable } from '../fact';
-import type { Cluster } from '../facts/cluster';
-import { ok, problem, warning } from '../finding';
-import { type Check, check, isGroupInTransition, registeredCluster, storageOrSkip } from '../site';
+import { mergeFindings, ok, problem, warning } from '../finding';
+import { type Check, check, isGroupInTransition, obstaclesFor, registeredCluster, storageOrSkip } from '../site';
 import { cleanupWithStorage } from './placement-causes';
 import { outdatedSurvivor } from './replication';
-
-/** The resources of the management node, and those of its storage. */
-function neededIds({ cib, situation }: Cluster): string[] {
-  return [...situation.resources.map(({ id }) => id), ...storageIds(cib)];
-}
-
-/** The failed actions of the group and its storage since the last cleanup, and the degraded results of its resources. */
-export function groupFailures(cluster: Cluster) {
-  const {
-    cib,
-    situation: { resources, failures },
-  } = cluster;
-  const history = operations(cib);
-  const own = failures.filter(({ resource }) => neededIds(cluster).includes(resource));
-  const isDegraded = ({ code }: FailedAction) => code === ReturnCode.degraded;
-  const said: DegradedResult[] = [
-    ...own.filter((one) => isDegraded(one) && !isFailureOutdated(one, history)),
-    ...deferredResults(cib),
-  ];
-  return {
-    failed: own.filter((one) => !isDegraded(one)),
-    // One result per resource, from the node where it runs: the cluster also keeps the last result of a formerly active node.
-    degraded: resources.flatMap(
-      ({ id, nodes }) => said.find(({ resource, node }) => resource === id && nodes.includes(node)) ?? [],
-    ),
-  };
-}
 
 /** Checks of the group's runtime state. */
 export const runningChecks: readonly Check[] = [
@@ -84,6 +54,8 @@ export const runningChecks: readonly Check[] = [
   check('group-degraded', 'no resource reports that it is degraded', (facts) => {
     const said = groupFailures(registeredCluster(facts)).degraded;
     if (said.length === 0) return ok('no monitor reports it');
+    const obstacles = obstaclesFor('group-degraded', facts);
+    if (obstacles.length > 0) return mergeFindings(...obstacles);
     return warning(
       said.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`).join('; '),
       'docs/exit-reasons.md explains the id in brackets',

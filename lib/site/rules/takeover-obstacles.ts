@@ -1,7 +1,9 @@
 import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
 import { onlyWithout, remedy } from '../../cluster/remedy';
+import { groupFailures } from '../../cluster/state/failures';
 import { stoppedOnPurpose } from '../../cluster/state/group';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
+import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
 import { corosyncValues } from '../../pacemaker/corosync';
 import { type Fact, valueIfKnown } from '../fact';
@@ -36,11 +38,14 @@ export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: st
     ...reportedBy('cluster-nodes', [state]),
     ...reportedBy('group-nodes', [notSetUp]),
   ];
+  const unstartable = groupFailures(cluster).degraded.flatMap(
+    ({ reason }) => startObstacle(idOfReason(reason), reason) ?? [],
+  );
   if (state || notSetUp) return general;
   // The scheduler does not know the state of a copy. What it makes of these causes would only repeat them.
   const known = [...general, ...copyObstacles(cluster, node)];
   const outcome = forecast.outcomeOn(node);
-  const placement = known.length > 0 ? known : placementObstacles(outcome, node);
+  const placement = [...(known.length > 0 ? known : placementObstacles(outcome, node)), ...unstartable];
   const { loss } = forecast;
   if (!loss) return placement;
   const after = placement.length === 0 ? valueIfKnown(outcome)?.resources : undefined;
@@ -50,6 +55,19 @@ export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: st
     ...reportedBy('drbd-settings', promotionObstacles(cluster, node)),
     ...fencingFindings(cluster, loss, after).map((finding) => ({ id: 'fencing-devices', ...finding })),
   ];
+}
+
+const startRemedies: Partial<Record<ReasonId, string>> = {
+  'db-access':
+    "if the password of xCAT's account was changed, write the new one into /etc/xcat/cfgloc on the management node, after the second |; otherwise run xcatha-setup there again, which gives the nodes access",
+  'db-config': 'correct that line on the management node',
+};
+
+/** The obstacle, if the running group has a problem with which it could not start again. */
+export function startObstacle(id: ReasonId | undefined, reason: string): Obstacle | undefined {
+  if (!id || !exitReasons[id].preventsStart) return undefined;
+  const finding = problem(`no start can succeed: ${reason}`, startRemedies[id] ?? `see ${id} in docs/exit-reasons.md`);
+  return { ...finding, id: 'group-degraded', isOverridable: true };
 }
 
 /** A host that joined the cluster without its packages has no copy either, but the repair begins with the packages. */

@@ -28,6 +28,15 @@ export interface ServerUnderTest {
   /** A command that prints "held" and holds a connection for a minute, and the number of them that exhausts the connections. */
   readonly holdConnection: readonly string[];
   readonly connections: number;
+  /** The superuser's client, which reads statements for xCAT's database from its input. */
+  readonly client: readonly string[];
+  /** For each way of locking the table site, the statements of the sessions. Each one waits for the one before it. */
+  readonly lockChains: readonly (readonly string[])[];
+  /** SQL that counts the superuser's sessions in xCAT's database that have run their statements or wait for a lock. */
+  readonly settledSessions: string;
+  /** Lines to append to a file, of which the last keeps the server from starting on any host; and on this host only. */
+  readonly mistakes: readonly (readonly [file: string, lines: string])[];
+  readonly lackOfHost: readonly [file: string, lines: string];
   /** More cases of this server alone. */
   readonly cases: Readonly<Record<string, (t: Test, agents: AgentNode) => Promise<void>>>;
 }

@@ -214,7 +214,7 @@ export async function goodFacts(changes: Partial<CheckFacts> = {}, edits: Edits 
     missingOfXcat: [],
     versions: { known: { xcatVersion: '2.19.0', distribution: 'debian 12' } },
     cfgloc: { known: { engine: 'sqlite', host: undefined, word: 'SQLite' } },
-    databaseAnswer: { known: { problem: undefined, denied: false, risks: [] } },
+    databaseAnswer: { known: { problem: undefined, risks: [] } },
     withoutAccess: { known: [] },
     databaseMisfit: { known: undefined },
     databaseFilesOutside: { known: [] },

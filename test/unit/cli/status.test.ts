@@ -238,6 +238,11 @@ test('an interrupted removal is reported with the command that resumes it', asyn
   t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'no note while the removal is running');
 });
 
+test('the command that ends a lock stands alone on its line', async (t) => {
+  const degraded = ["xcat-db on mn1: [db-locked] idle session of root holds a lock; end it: mariadb -e 'KILL 7'"];
+  t.match(describeStatus({ ...(await report({})), degraded }, plain, now), /end it:\n +mariadb -e 'KILL 7'\n/);
+});
+
 test('a degraded result that a monitor has published in a node attribute counts where the resource runs', async (t) => {
   const attributes = [20_000, 60_000].map(
     (interval) =>

@@ -19,7 +19,7 @@ export const databaseDefects: readonly Defect[] = [
     id: 'database-answers',
     state: 'problem',
     evidence: /damaged/,
-    look: () => ({ databaseAnswer: { known: { problem: 'site.sqlite is damaged', denied: false, risks: [] } } }),
+    look: () => ({ databaseAnswer: { known: { problem: 'site.sqlite is damaged', risks: [] } } }),
   },
   {
     id: 'database-answers',
@@ -28,7 +28,7 @@ export const databaseDefects: readonly Defect[] = [
     evidence: /ERROR 1044/,
     look: (good) => ({
       ...onMariadb(good),
-      databaseAnswer: { known: { problem: 'MariaDB at 10.88.0.100: ERROR 1044', denied: true, risks: [] } },
+      databaseAnswer: { known: { problem: 'MariaDB at 10.88.0.100: ERROR 1044', id: 'db-access', risks: [] } },
     }),
     also: others,
   },
@@ -58,7 +58,7 @@ export const databaseDefects: readonly Defect[] = [
     evidence: /trx_commit=0/,
     look: (good) => ({
       ...onMariadb(good),
-      databaseAnswer: { known: { problem: undefined, denied: false, risks: ['innodb_flush_log_at_trx_commit=0'] } },
+      databaseAnswer: { known: { problem: undefined, risks: ['innodb_flush_log_at_trx_commit=0'] } },
     }),
     also: others,
   },

@@ -1,0 +1,135 @@
+import { commandLine, hasThreadIn, isSuspended, withoutChildren, workDone } from '../host/programs/processes';
+import { run } from '../host/programs/run';
+import { lastRunText, unitError } from '../host/programs/unit-log';
+import { unitProcesses } from '../host/programs/unit-processes';
+import { raceTimeout } from '../ocf/deadline';
+import type { Problem } from '../ocf/failure';
+import { isStorageWaiting } from '../xcat/attached';
+import type { DatabaseConnection } from '../xcat/cfgloc';
+import { sharedMistake } from './config-mistakes';
+import type { DatabaseContext } from './database';
+import type { DatabaseFacts } from './diagnosis';
+import { querySiteTable, type Server, type ServerKind } from './server-kind';
+
+// Gathers the facts for diagnosis.ts.
+
+/** A start of the server's unit. */
+export interface StartAttempt {
+  /** In ms since the epoch. */
+  readonly began: number;
+  /** Why systemd reported it as failed, if it did. */
+  readonly error?: string | undefined;
+}
+
+/** Older log entries do not explain why a server has just ended, ms. */
+const recentLogMs = 120_000;
+
+/** Looks at a server. Without a `connection` it sends no query, and runs no program unless the server is down. */
+export async function observe(
+  kind: ServerKind,
+  server: Server,
+  connection: DatabaseConnection | undefined,
+  context: DatabaseContext,
+  start?: StartAttempt,
+): Promise<DatabaseFacts> {
+  const { name } = kind;
+  const look = async () => {
+    const main = mainProcess(kind, server.unit);
+    if (main === undefined) return 'down';
+    const hung: Problem = { id: 'db-hung', message: `${name} hangs: its process ${main} is stopped (SIGSTOP)` };
+    if (isSuspended(main)) return { name, problem: hung };
+    return { name, ...(connection && (await queryWithLocks(kind, connection, context))) };
+  };
+  const first = await look();
+  if (first !== 'down' && first.problem?.id !== 'db-silent') return first;
+  // A crash leaves no job. A restart that has ended meanwhile leaves none either, so look again.
+  const words = ['show', '--property=Job', `${server.unit}.service`];
+  if (/^Job=[1-9]/.test((await run('systemctl', words, { deadline: context.deadline, timeoutMs: 5000 })).stdout))
+    return { name, problem: { id: 'db-starting', message: '' }, isRestarting: true };
+  const second = await look();
+  return second === 'down' ? whyDown(kind, server, start, context) : second;
+}
+
+function mainProcess(kind: ServerKind, unit: string): number | undefined {
+  return withoutChildren(unitProcesses(unit)).find((pid) => kind.isServer(commandLine(pid)));
+}
+
+/** Reads xCAT's site table. If that takes long, asks for locks while the query is still among the waiting ones. */
+export async function queryWithLocks(
+  kind: ServerKind,
+  connection: DatabaseConnection,
+  context: DatabaseContext,
+  asksAnyway = false,
+): Promise<Pick<DatabaseFacts, 'problem' | 'lock'>> {
+  const query = querySiteTable(kind, connection, context);
+  const holder = raceTimeout(query, context.statementTimeoutMs / 2, 'late').then((early) =>
+    early === 'late' || asksAnyway ? lockHolder(kind, connection, context) : undefined,
+  );
+  const [problem, lock] = await Promise.all([query, holder]);
+  return { problem, lock };
+}
+
+/** The text is short, so that the command fits into the 128 characters of an exit reason. */
+async function lockHolder(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
+  const question = kind.lockQuery(connection);
+  const asRoot = await kind.adminQuery(question, connection, context);
+  // xCAT's own account sees less of the other sessions.
+  const { stdout } = asRoot.code ? await kind.query(question, connection, context) : asRoot;
+  const holders = [...stdout.matchAll(/^(\d+) (.+)$/gm)];
+  const [, id, session] = holders[0] ?? [];
+  const holds = holders.length > 1 ? `may hold a lock (1 of ${holders.length})` : 'holds a lock';
+  return id && `${session} ${holds}; end it: ${kind.endSessionCommand(id, connection)}`;
+}
+
+async function whyDown(
+  kind: ServerKind,
+  server: Server,
+  start: StartAttempt | undefined,
+  { deadline }: DatabaseContext,
+): Promise<DatabaseFacts> {
+  const { name, engine } = kind;
+  const { unit } = server;
+  const [ownLog, objection] = await Promise.all([kind.ownLog(server, deadline), kind.checkConfig(server, deadline)]);
+  // Skip what the server has survived. If it failed before it wrote to this file, the cause is in the journal.
+  const logFile = ownLog.replace(
+    /^[\s\S]*(starting (PostgreSQL|MariaDB|as process)|ready (to accept|for) conn).*/i,
+    '',
+  );
+  const error = await unitError(unit, start?.began ?? Date.now() - recentLogMs, deadline, logFile);
+  // Only a start reads pg_hba.conf.
+  const mistake =
+    (await sharedMistake(engine, objection, deadline)) ??
+    (await sharedMistake(engine, `${await lastRunText(unit, deadline, start?.began)}\n${logFile}`, deadline));
+  const down = `${name} (unit ${unit}) ${start ? 'ended after its start' : 'does not run'}`;
+  // A unit that is masked or unknown logs nothing.
+  const problem: Problem = /No space left on device|disk (is )?full/i.test(error)
+    ? { id: 'db-disk-full', message: `${name} has no space left on the shared directory (${error}); make room` }
+    : { id: 'db-down', message: error ? `${down}: ${error}` : (start?.error ?? down) };
+  return { name, problem, mistake };
+}
+
+/** What a running server would reject at its next start. */
+export async function pendingMistake(
+  kind: ServerKind,
+  server: Server,
+  connection: DatabaseConnection,
+  context: DatabaseContext,
+): Promise<string | undefined> {
+  const [checked, asked] = await Promise.all([
+    kind.checkConfig(server, context.deadline),
+    kind.mistakesQuery && kind.adminQuery(kind.mistakesQuery, connection, context),
+  ]);
+  return sharedMistake(kind.engine, `${checked}\n${asked ? asked.stdout : ''}`, context.deadline);
+}
+
+/**
+ * A text that changes when the server works. It counts megabytes, because a hung server still wakes up now and then, and forks for our own
+ * queries. While the server lacks a processor or its storage, the text differs every time: a restart would not help.
+ */
+export function progressOf(kind: ServerKind, unit: string): string {
+  const [main, pids] = [mainProcess(kind, unit), unitProcesses(unit)];
+  if (pids.some((pid) => hasThreadIn(pid, 'R')) || isStorageWaiting()) return `at ${Date.now()}`;
+  // A parent inherits the counters of its children when they end.
+  const workers = pids.length > 1 ? pids.filter((pid) => pid !== main) : pids;
+  return `${main} ${workers.reduce((sum, pid) => sum + Math.floor(workDone(pid) / 2 ** 20), 0)}`;
+}

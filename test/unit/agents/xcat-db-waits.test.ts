@@ -1,0 +1,168 @@
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { agent } from '../../../agents/xcat-db';
+import { databaseFor } from '../../../lib/database/engines';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { noLog } from '../../../lib/ocf/log';
+import { machine, type Program } from './machine';
+
+const parameters = { database: 'mariadb' };
+const success = { code: 0, reason: '' };
+const error = (text: string) => ({ code: 1, stderr: `ERROR ${text}\n` });
+const noAnswer = error("2013 (HY000): Lost connection to server at 'handshake', system error: 110");
+const cancelled = error('1969 (70100) at line 1: Query execution was interrupted (max_statement_time exceeded)');
+const optionFile = '/etc/mysql/conf.d/site.cnf';
+const load = { '/proc/loadavg': '31.20 1.00 1.00 1/1 1\n', '/proc/stat': 'procs_blocked 14\n' };
+const context = () => ({ deadline: Deadline.in(60_000), log: noLog, statementTimeoutMs: 2000 });
+
+/** A node whose server has been started. The test says what the server answers from then on. */
+async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
+  const server = { answer: (() => '1\n') as Program, holders: '', complaint: '', processes: ['/usr/sbin/mariadbd'] };
+  const mn1 = machine(t, {
+    files: {
+      '/etc/xcat/cfgloc': 'mysql:dbname=xcatdb;host=10.0.0.1|xcatadmin|secret',
+      '/var/lib/mysql/mysql/user.frm': '',
+      ...load,
+    },
+    units: { mariadb: { processes: server.processes, ports: [3306] } },
+    programs: {
+      mariadbd: ([first]) => (first === '--version' ? 'Ver 10.11.6-MariaDB' : { stderr: server.complaint }),
+      mariadb: (args, input) => (args.includes('--protocol=socket') ? server.holders : server.answer(args, input)),
+      grep: () => found,
+    },
+  });
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  const monitorAt = (seconds: number, more = {}) => {
+    writeFileSync('/proc/uptime', `${1000 + seconds}.00 900.00\n`);
+    return mn1.run(agent, 'monitor', { ...parameters, ...more }, 10);
+  };
+  const pid = readFileSync('/sys/fs/cgroup/system.slice/mariadb.service/cgroup.procs', 'utf8');
+  return { mn1, server, monitorAt, pid };
+}
+
+test('a server without an answer is degraded until stall_timeout, and an answer begins that anew', async (t) => {
+  const { server, monitorAt } = await node(t);
+  server.answer = () => noAnswer;
+  await monitorAt(0);
+  t.strictSame(await monitorAt(119), {
+    code: 190,
+    reason:
+      '[db-waits] MariaDB at 10.0.0.1: no answer within 5000 ms; no progress for 119 s; load 31.2, 14 in I/O wait',
+  });
+  server.answer = () => cancelled;
+  t.match(await monitorAt(200), { code: 190, reason: /^\[db-busy\]/ });
+  server.answer = () => noAnswer;
+  t.match(await monitorAt(300), { code: 190 });
+  t.match(await monitorAt(430, { stall_timeout: '180s' }), { code: 190 });
+  t.match(await monitorAt(430), { code: 1, reason: /^\[db-silent\].*no progress for 130 s/ });
+});
+
+test('work of the server, or its wait for a processor, is progress; an idle wake-up is not', async (t) => {
+  const { server, monitorAt, pid } = await node(t);
+  server.answer = () => noAnswer;
+  const wrote = (bytes: number) => writeFileSync(`/proc/${pid}/io`, `wchar: ${bytes}\n`);
+  for (const round of [0, 1, 2]) {
+    wrote(round * 2 ** 21);
+    t.match(await monitorAt(round * 200), { code: 190 }, 'it writes');
+  }
+  wrote(2 ** 22 + 512);
+  t.match(await monitorAt(600), { code: 1 });
+  writeFileSync(`/proc/${pid}/task/${pid}/stat`, readFileSync(`/proc/${pid}/stat`, 'utf8').replace(') S', ') R'));
+  for (const seconds of [800, 1000]) t.match(await monitorAt(seconds), { code: 190 }, 'it is runnable');
+});
+
+test('an error, or a dead server, fails the first monitor', async (t) => {
+  const { mn1, server, monitorAt } = await node(t);
+  server.answer = () => error('1030 (HY000): Got error 5 "Input/output error" from storage engine InnoDB');
+  t.match(await monitorAt(0), { code: 1, reason: /^\[db-silent\].*Input\/output error/ });
+  mn1.systemd.end('mariadb');
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
+});
+
+test('a start waits for a server that is slow, and does not restart it', async (t) => {
+  const { mn1, server } = await node(t);
+  const answers = [noAnswer, cancelled, noAnswer];
+  server.answer = () => answers.shift() ?? '1\n';
+  mn1.changes();
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  t.strictSame(mn1.changes(), []);
+});
+
+test('xcat-services learns which session holds a lock, and whether that is certain', async (t) => {
+  const { server } = await node(t);
+  const why = () => databaseFor('mariadb').whyWaiting(context());
+  t.equal(await why(), undefined);
+  server.holders = '7 idle session of root\n';
+  t.match(await why(), { id: 'db-locked', message: /^idle session of root holds a lock; end it: \w+ -e 'KILL 7'$/ });
+  server.holders += '9 busy session of slurm\n';
+  t.match(await why(), { id: 'db-locked', message: /root may hold a lock \(1 of 2\)/ });
+  [server.holders, server.answer] = ['', () => noAnswer];
+  t.match(await why(), { id: 'xcatd-waits', message: /xcat-db/ });
+});
+
+test("the holder of an SQLite table's lock is named, unless it is xcatd", async (t) => {
+  const mn1 = machine(t, {
+    files: { '/proc/locks': '1: POSIX  ADVISORY  WRITE 71 08:01:5 1 2\n2: POSIX  ADVISORY  WRITE 72 08:01:6 1 2\n' },
+  });
+  const opens = (pid: number, words: string, file: string, info: string) => {
+    mn1.systemd.begin(words, pid);
+    symlinkSync(file, `/proc/${pid}/fd/3`);
+    mkdirSync(`/proc/${pid}/fdinfo`);
+    writeFileSync(`/proc/${pid}/fdinfo/3`, info);
+  };
+  const why = () => databaseFor('sqlite').whyWaiting(context());
+  opens(71, 'xcatd: DB Access', '/etc/xcat/site.sqlite', 'lock: 1');
+  opens(72, 'sqlite3', '/etc/xcat/nodelist.sqlite', 'pos: 0');
+  t.equal(await why(), undefined);
+  writeFileSync('/proc/72/fdinfo/3', 'lock: 2');
+  t.match(await why(), { id: 'db-locked', message: /holds a lock on nodelist.sqlite; end it: kill 72$/ });
+});
+
+test('a start waits until a lock on an SQLite table has ended', async (t) => {
+  const locked = Array(9).fill({ code: 5, stderr: 'Error: database is locked\n' });
+  const tables = ['site', 'policy', 'nodelist'].map((table) => [`/etc/xcat/${table}.sqlite`, '']);
+  const mn1 = machine(t, {
+    files: { ...Object.fromEntries(tables), '/usr/bin/sqlite3': '' },
+    programs: { sqlite3: () => locked.pop() ?? 'ok\n' },
+  });
+  t.strictSame(await mn1.run(agent, 'start'), success);
+  t.equal(locked.length, 0);
+});
+
+const unknownVariable = "2026-01-01  4:14:36 0 [ERROR] mariadbd: unknown variable 'max_conections=5'\n";
+
+test('a mistake in a shared option file fails no monitor, and a start with code 6', async (t) => {
+  const { mn1, server, monitorAt } = await node(t);
+  server.complaint = unknownVariable;
+  const named = `[db-config] ${optionFile}:2: unknown variable 'max_conections=5'; MariaDB`;
+  t.strictSame(await monitorAt(0), { code: 190, reason: `${named} still runs` });
+  mn1.systemd.end('mariadb');
+  const processes = server.processes.splice(0);
+  t.strictSame(await mn1.run(agent, 'start', parameters), { code: 6, reason: `${named} is down` });
+  for (const depth of [0, 10] as const)
+    t.strictSame(await mn1.run(agent, 'monitor', parameters, depth), { code: 190, reason: `${named} is down` });
+  server.processes.push(...processes);
+  server.complaint = '';
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 190 }, 'repaired, and not yet started');
+  t.strictSame(await monitorAt(0), success);
+  mn1.systemd.end('mariadb');
+  t.match(await mn1.run(agent, 'monitor', parameters), { code: 1 }, 'the mistake excuses no later crash');
+});
+
+for (const [title, found, complaint] of [
+  ["an option file of this host's own", '', unknownVariable],
+  [
+    'a plugin that this host lacks',
+    undefined,
+    `[ERROR] mariadbd: Can't open shared library 'x.so'\n${unknownVariable}`,
+  ],
+] as const) {
+  test(`${title} fails over`, async (t) => {
+    const { mn1, server } = await node(t, found);
+    server.complaint = complaint;
+    server.processes.length = 0;
+    mn1.systemd.end('mariadb');
+    for (const action of ['monitor', 'start'] as const)
+      t.match(await mn1.run(agent, action, parameters), { code: 1, reason: /^\[db-down\]/ });
+  });
+}
