@@ -72,6 +72,7 @@ export const extended: readonly string[] = [
   // Further faults and maintenance on a pair, beside those of cluster/life-postgresql, cluster/comeback and the conformance tests.
   'cluster/busy-day',
   'cluster/busy-day-sqlite',
+  'cluster/database-mistakes',
   'cluster/network',
   'cluster/outages',
   'cluster/shared-storage',

@@ -3,21 +3,28 @@ import { type MoveConstraint, registeredParameters, stoppedOnPurpose } from '../
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
-import { answersTo } from '../site/fact';
+import { answersTo, valueIfKnown } from '../site/fact';
 import { type Cluster, requiredCluster } from '../site/facts/cluster';
 import type { Forecast } from '../site/facts/forecast';
 import { findingMessage, mergeFindings } from '../site/finding';
-import { groupObstacles, successors, takeoverObstacles } from '../site/rules/takeover-obstacles';
+import {
+  groupObstacles,
+  type Obstacle,
+  startObstacle,
+  successors,
+  takeoverObstacles,
+} from '../site/rules/takeover-obstacles';
 import { type DataFacts, startObstacles } from '../site/rules/unfinished-data';
 import { siteQuestions } from '../site/site';
 import { alreadyThereFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
 import type { Direction } from './plan';
-
 /** The cluster's state, move constraints and resource parameters before a failover. */
 export interface FailoverState extends Cluster, Moves {
   readonly parameters: Record<string, Record<string, string>>;
   /** The state of the data set. Looked at only if the group is down or was stopped. */
   readonly data?: DataFacts | undefined;
+  /** What a query of the database server has just shown. Its monitor may take another minute to report it. */
+  readonly database?: Obstacle | undefined;
 }
 
 /** Queries the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` if the group is not registered. */
@@ -34,8 +41,11 @@ export async function readFailoverState(deadline: Deadline): Promise<FailoverSta
     isDown || stoppedOnPurpose(cluster.cib).length > 0
       ? await answersTo({ cluster: site.cluster, role, settings, storage, unfinished })
       : undefined;
+  const hasServer = cluster.situation.activeNode !== undefined && (await settings())?.database !== 'sqlite';
+  const answer = hasServer ? valueIfKnown(await site.databaseAnswer()) : undefined;
+  const database = startObstacle(answer?.id, answer?.problem ?? '');
   // Read the constraints last, so that a move that already shows in the resource states is reported as a move.
-  return { ...cluster, parameters, data, ...classifyMoves(await queryCib({ deadline })) };
+  return { ...cluster, parameters, data, database, ...classifyMoves(await queryCib({ deadline })) };
 }
 
 /** Returns other users' move constraints that conflict with the requested direction. */
@@ -68,7 +78,9 @@ export function destinations(
     throw new Failure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingMessage(obstacle));
   }
   const obstaclesOf = (name: string) =>
-    takeoverObstacles(found, forecast, name).filter((one) => !(force && one.isOverridable));
+    [...takeoverObstacles(found, forecast, name), ...(found.database ? [found.database] : [])].filter(
+      (one) => !(force && one.isOverridable),
+    );
   if (direction === 'deactivate') {
     const { fit, why } = successors(found, node, obstaclesOf);
     if (fit.length > 0) return fit;

@@ -100,6 +100,24 @@ test('a move that the scheduler would not complete is refused; with force only i
   t.same(destinations(here, 'deactivate', unknown, true), ['mn2']);
 });
 
+test('a move is refused while the running group could not start again, unless it is forced', async (t) => {
+  const degraded = (reason: string) => {
+    const failure = `<failure op_key="xcat-db_monitor_60000" node="mn1" exitstatus="OCF_DEGRADED" exitreason="${reason}" exitcode="190" call="9" status="complete" last-rc-change="2026-11-25 11:00:00Z" queued="0" exec="0" interval="60000" task="monitor"/>`;
+    return (text: string) =>
+      text.replace(/<failures>[\s\S]*<\/failures>|(?=<status )/, `<failures>${failure}</failures>`);
+  };
+  for (const id of ['db-access', 'db-config', 'bad-cfgloc']) {
+    const status = degraded(`[${id}] why`);
+    const [here, there] = [await situation({ status }), await situation({ status, node: 'mn2' })];
+    const message = `no start can succeed: [${id}] why`;
+    t.match(await failureFrom(() => targets(here, 'deactivate')), { id: 'no-other-node', message });
+    t.match(await failureFrom(() => targets(there, 'activate')), { id: 'node-unfit', message });
+    t.same(targets(here, 'deactivate', {}, true), ['mn2']);
+  }
+  for (const id of ['db-locked', 'db-connections', 'config-invalid', 'of-a-later-release'])
+    t.same(targets(await situation({ status: degraded(`[${id}] why`) }), 'deactivate'), ['mn2'], id);
+});
+
 test('starting the group is not advised if an interrupted restore has stopped it', async (t) => {
   const found = await situation({ meta: '<nvpair id="r" name="target-role" value="Stopped"/>' });
   const refusal = (storage: object) => {
