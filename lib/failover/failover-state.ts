@@ -18,6 +18,7 @@ import { type DataFacts, startObstacles } from '../site/rules/unfinished-data';
 import { siteQuestions } from '../site/site';
 import { alreadyThereFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
 import type { Direction } from './plan';
+
 /** The cluster's state, move constraints and resource parameters before a failover. */
 export interface FailoverState extends Cluster, Moves {
   readonly parameters: Record<string, Record<string, string>>;
