@@ -1,26 +1,15 @@
 import { plannedFencing } from '../cluster/configuration/arbiter';
-import {
-  exposedSecretWarnings,
-  type FenceRequest,
-  readFence,
-  strippedValueWarnings,
-} from '../cluster/configuration/fencing';
+import { exposedSecretWarnings, readFence, strippedValueWarnings } from '../cluster/configuration/fencing';
 import { inspectDevice } from '../cluster/fencing/traits';
 import { queryCib } from '../pacemaker/access';
 import { fenceId, isArbiterId } from '../pacemaker/fencing/devices';
-import { defaultFencing, type Fencing, readFencing } from '../pacemaker/fencing/topology';
-
-export interface GeneratedFencing {
-  readonly fences: readonly FenceRequest[];
-  readonly existing: Fencing;
-  readonly warnings: readonly string[];
-}
+import { defaultFencing, readFencing } from '../pacemaker/fencing/topology';
 
 /**
  * Returns the fencing configuration for `generate`. It works without the fence agents and without a cluster, but uses them if available,
  * because levels that omitted the cluster's existing devices would disable those.
  */
-export async function fencingToGenerate(texts: readonly string[]): Promise<GeneratedFencing> {
+export async function fencingToGenerate(texts: readonly string[]) {
   const requested = texts.map(readFence);
   if (requested.length === 0) return { fences: [], existing: defaultFencing, warnings: [] };
   const fences = await Promise.all(requested.map(async (fence) => ({ ...fence, traits: await inspectDevice(fence) })));

@@ -13,13 +13,6 @@ import { cellTexts } from '../../xcat/references/change';
 import { bootServers } from '../../xcat/references/own-servers';
 import { exchangedAttributes, type TableRows } from '../../xcat/references/rows';
 
-/** A former address of the management node that no host has, and that is still in use. */
-export interface DeadAddress {
-  readonly ip: string;
-  /** The table attributes and files that name it. */
-  readonly namedBy: readonly string[];
-}
-
 interface ActiveSite {
   readonly tables: TableRows;
   readonly addressing: Addressing;
@@ -32,10 +25,11 @@ interface ActiveSite {
 }
 
 /**
- * Looks for dead addresses among those that the set-up has recorded, and those from which nodes boot. Only a host on this node's own link
- * has to answer, so a boot server behind a router counts as alive. @throws Error.
+ * Finds former addresses of the management node that no host has, and that are still `namedBy` table attributes or files. It looks among
+ * those that the set-up has recorded, and those from which nodes boot. Only a host on this node's own link has to answer, so a boot server
+ * behind a router counts as alive. @throws Error.
  */
-export async function deadAddresses(site: ActiveSite, deadline: Deadline): Promise<DeadAddress[]> {
+export async function deadAddresses(site: ActiveSite, deadline: Deadline) {
   const { tables, addressing, records, held, registered, shared } = site;
   const bootPlaces = bootFilePaths(tables, shared);
   const configurations = siteConfigurations(siteOf(tables.site ?? [])).filter(({ state }) => state === 'serving');
@@ -46,7 +40,7 @@ export async function deadAddresses(site: ActiveSite, deadline: Deadline): Promi
   const known = [...held.map(({ ip }) => ip), ...registered, ...addressing.exchange.keys(), ...addressing.stranded];
   const suspects = new Set([...recorded.map(({ ip }) => ip), ...servers.filter(linkOf)]);
 
-  const examine = async (ip: string): Promise<DeadAddress[]> => {
+  const examine = async (ip: string) => {
     if (known.includes(ip) || (await answers(ip, linkOf(ip), deadline))) return [];
     const names = [
       ...namesOfAddress(readHosts(), ip),

@@ -2,7 +2,7 @@ import { isBelow } from '../../host/files/paths';
 import { debFiles, type PackagedFile, rpmFiles } from '../../host/packages';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { type Distribution, thisDistribution } from '../../xcat/distribution';
+import { thisDistribution } from '../../xcat/distribution';
 import { servedPaths } from '../../xcat/layout';
 import { NotApplicable } from '../fact';
 
@@ -10,23 +10,12 @@ import { NotApplicable } from '../fact';
 const xcatPackages = /xcat|^xnba/i;
 const limitMs = 20_000;
 
-/** How the shared files compare with the xCAT packages of this node. */
-export interface PackagedFileFacts {
-  readonly family: Distribution['family'];
-  readonly total: number;
-  /** Files that differ from their package and are older than it, and files that such a package has added. */
-  readonly outdated: readonly Pick<PackagedFile, 'path' | 'package'>[];
-}
-
 /**
- * An upgrade on the passive node writes to its local directories, so the shared files stay as they were. A file that was edited after its
- * package was built is the site's own. For the active node. @throws Failure `storage-*`, or as runOk.
+ * How the shared files compare with the xCAT packages of this node. An upgrade on the passive node writes to its local directories, so the
+ * shared files stay as they were. A file that was edited after its package was built is the site's own. For the active node.
+ * @throws Failure `storage-*`, or as runOk.
  */
-export async function packagedFileFacts(
-  directory: string,
-  deadline: Deadline,
-  family = thisDistribution().family,
-): Promise<PackagedFileFacts> {
+export async function packagedFileFacts(directory: string, deadline: Deadline, family = thisDistribution().family) {
   const files = await xcatPackageFiles(deadline, family);
   if (files.length === 0) throw new NotApplicable(`no xCAT package has files in ${servedPaths.join(' or ')}`);
 
@@ -46,6 +35,7 @@ export async function packagedFileFacts(
   ]);
   const stale = older.filter(({ path, digest }) => digests.get(path) !== digest);
   const added = files.filter((file) => !modified.has(file.path) && stale.some((one) => one.package === file.package));
+  // Outdated: files that differ from their package and are older than it, and files that such a package has added.
   return { family, total: files.length, outdated: [...stale, ...added] };
 }
 

@@ -13,12 +13,6 @@ export interface ServiceNode {
   readonly ip?: string | undefined;
 }
 
-export interface ServiceNodeAnswer {
-  readonly name: string;
-  /** Why it does not work with the management node's database; undefined if it does. */
-  readonly fault: string | undefined;
-}
-
 const answerMs = 20_000;
 
 /** xCAT's service nodes, without the management node and its hosts, which the table may list too. @throws as readTable. */
@@ -30,14 +24,11 @@ export async function locateServiceNodes(virtual: readonly string[], deadline: D
 }
 
 /** Asks a service node's xcatd, with a time limit, whether it works with the database at one of the `virtual` addresses. */
-export async function askServiceNode(
-  { name, ip }: ServiceNode,
-  port: number,
-  virtual: readonly string[],
-): Promise<ServiceNodeAnswer> {
+export async function askServiceNode({ name, ip }: ServiceNode, port: number, virtual: readonly string[]) {
   return { name, fault: ip === undefined ? 'the name does not resolve' : await faultAt(ip, port, virtual) };
 }
 
+/** Why the xcatd at `ip` does not work with the management node's database; undefined if it does. */
 async function faultAt(ip: string, port: number, virtual: readonly string[]): Promise<string | undefined> {
   const deadline = Deadline.in(answerMs);
   const answer = await askRemoteXcatd(ip, port, deadline);

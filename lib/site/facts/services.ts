@@ -18,7 +18,7 @@ import { packageOf } from '../../services/packages';
 import { installedServices, missingServices } from '../../services/required/required-services';
 import { roleServices, serviceResources } from '../../services/required/role-services';
 import { isStarting, running } from '../../services/running';
-import { type RequiredService, requestedServices } from '../../services/selection';
+import { requestedServices } from '../../services/selection';
 import { hasFlushHook } from '../../services/xcatd/flush-hook';
 import { xcatdTitles } from '../../services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
@@ -28,41 +28,33 @@ import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
 import { readOwnTable } from './site-table';
 
-export interface RoleServiceFacts {
-  /** The services that the management node runs, on whichever node. */
-  readonly running: readonly RequiredService[];
-  /** Those that it runs, or was to start here, and that this node has not installed. */
-  readonly missing: readonly RequiredService[];
-}
-
 /** Undefined if the group is not registered or its services are not known. `directory`: the shared directory, if this node can read it. */
 export async function roleServiceFacts(
   cluster: Cluster | undefined,
   directory: string | undefined,
   deadline: Deadline,
-): Promise<RoleServiceFacts | undefined> {
+) {
   const parameters = cluster && registeredParameters(cluster.cib);
   const services = parameters && (await roleServices(parameters, cluster.situation.activeNode, directory, deadline));
   if (!services) return undefined;
   const expected = [...services.running, ...running.all().flatMap(({ missing = [] }) => missing)];
-  return { running: services.running, missing: missingServices(expected, services.asked, installedServices()) };
+  return {
+    /** The services that the management node runs, on whichever node. */
+    running: services.running,
+    /** Those that it runs, or was to start here, and that this node has not installed. */
+    missing: missingServices(expected, services.asked, installedServices()),
+  };
 }
 
-/** What protects recent writes from a power cut. */
-export interface FlushingFacts {
-  /** xcatd flushes before it reports a command as done. */
-  readonly commands: boolean;
-  /** Other writes are flushed every second, or by the file system itself. */
-  readonly otherWrites: boolean;
-}
-
-/** Undefined unless the cluster runs xcatd on this node. */
-export function flushingFacts(): FlushingFacts | undefined {
+/** What protects recent writes from a power cut. Undefined unless the cluster runs xcatd on this node. */
+export function flushingFacts() {
   const listeners = findProcesses((title) => title.startsWith(xcatdTitles[0]));
   if (listeners.length === 0 || isStarting() || !running.all().some(({ hostsRestored }) => hostsRestored))
     return undefined;
   return {
+    /** xcatd flushes before it reports a command as done. */
     commands: listeners.some(hasFlushHook),
+    /** Other writes are flushed every second, or by the file system itself. */
     otherWrites: cachingFileSystems().length === 0 || unitProcesses(flushUnit).length > 0,
   };
 }
@@ -112,24 +104,18 @@ function runsNamed(cib: Cib | undefined): boolean {
   });
 }
 
-/** This node's NFS server. */
-export interface NfsFacts {
-  /** The paths in the exports files: those of the shared data, and the host's own. */
-  readonly shared: readonly string[];
-  readonly own: readonly string[];
-  /** Programs that a failover of NFS needs and that are not installed. */
-  readonly missing: readonly string[];
-  /** xcatha-clients.service runs. */
-  readonly isTracked: boolean;
-}
-
-/** Undefined where the management node exports nothing, as far as this node knows. Throws system errors. */
-export function nfsFacts(attachments: readonly Attachment[]): NfsFacts | undefined {
+/** This node's NFS server. Undefined where the management node exports nothing, as far as this node knows. Throws system errors. */
+export function nfsFacts(attachments: readonly Attachment[]) {
   const places = [...rolePaths(), ...attachments.flatMap(({ path, source }) => [path, source])];
   const paths = [...new Set(configuredExports().map(({ path }) => path))];
   const shared = paths.filter((path) => isBelow(path, places));
   if (nfs.units().length === 0 || (shared.length === 0 && !hasExportsMark())) return undefined;
-  const missing = [...(isInstalled('nft') ? [] : ['nft']), ...(clientTracker() ? [] : ['nfsdcld'])];
-  const own = paths.filter((path) => !shared.includes(path));
-  return { shared, own, missing, isTracked: unitProcesses('xcatha-clients').length > 0 };
+  return {
+    /** The paths in the exports files: those of the shared data, and the host's own. */
+    shared,
+    own: paths.filter((path) => !shared.includes(path)),
+    /** Programs that a failover of NFS needs and that are not installed. */
+    missing: [...(isInstalled('nft') ? [] : ['nft']), ...(clientTracker() ? [] : ['nfsdcld'])],
+    isTracked: unitProcesses('xcatha-clients').length > 0,
+  };
 }

@@ -76,18 +76,11 @@ export async function fileOwners(
   return { from: origin?.node, users: both('users'), groups: both('groups') };
 }
 
-export interface DelegationFacts {
-  readonly server: string;
-  readonly version: string | undefined;
-  readonly leaseSeconds: number;
-  readonly areGranted: boolean;
-}
-
 /**
  * A client can neither read the server's setting nor list its own delegations. So this opens the manifest for reading, which may get one,
  * and then for writing, which returns it and changes nothing. @throws NotApplicable; Failure `storage-hung`.
  */
-export async function delegationFacts(directory: string, deadline: Deadline): Promise<DelegationFacts> {
+export async function delegationFacts(directory: string, deadline: Deadline) {
   const mount = nfs4MountOf(directory);
   if (!mount) throw new NotApplicable('the shared directory is not on NFSv4');
   const ask = (...words: string[]) => sharedStorage(directory, deadline).run(words);

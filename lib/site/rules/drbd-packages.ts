@@ -1,14 +1,8 @@
 import { type OsRelease, osRelease } from '../../host/os-release';
 import { distributionOf } from '../../xcat/distribution';
 
-/** The packages of DRBD's programs and of its kernel module. */
-export interface DrbdPackages {
-  readonly utilities: string;
-  readonly module: string;
-}
-
-/** The names on a distribution, by default this node's. Enterprise Linux has no DRBD of its own: its names are ELRepo's. */
-export function drbdPackages(release: OsRelease = osRelease()): DrbdPackages {
+/** The packages of DRBD's programs and kernel module. Enterprise Linux has no DRBD of its own: its names are ELRepo's. */
+export function drbdPackages(release: OsRelease = osRelease()) {
   const { id, family } = distributionOf(release);
   if (family === 'redHat' && id !== 'fedora') {
     const series = Number.parseInt(release.version, 10) === 8 ? 'drbd90' : 'drbd9x';
