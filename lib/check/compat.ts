@@ -1,5 +1,5 @@
 import { groupId } from '../cluster/configuration/model';
-import type { NodeStatus, Situation } from '../cluster/state/situation';
+import type { Situation } from '../cluster/state/situation';
 import { addressesOfName } from '../host/names/name-service';
 import { sameIp } from '../host/network/ip-address';
 import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../pacemaker/cib';
@@ -34,28 +34,15 @@ export const quorum: FormerCheck = (facts) => {
 export const standby: FormerCheck = (facts) => mergeFindings(ok('no node is in standby'), ...nodesIn('standby', facts));
 
 export const maintenance: FormerCheck = (facts) => {
-  const mode = clusterOrSkip(facts).situation.maintenanceMode
-    ? groupObstacles(clusterOrSkip(facts)).filter(({ id }) => id === 'group-unmanaged')
-    : [];
-  return mergeFindings(
-    ok('neither the cluster nor a node is in maintenance'),
-    ...mode,
-    ...nodesIn('maintenance', facts),
-  );
+  const cluster = clusterOrSkip(facts);
+  const mode = cluster.situation.maintenanceMode && groupObstacles(cluster).find(({ id }) => id === 'group-unmanaged');
+  return mergeFindings(ok('neither the cluster nor a node is in maintenance'), mode, ...nodesIn('maintenance', facts));
 };
 
 function nodesIn(mode: 'standby' | 'maintenance', facts: CheckFacts): Finding[] {
-  return clusterOrSkip(facts).situation.nodes.flatMap((node) => {
-    const inModeOnly: NodeStatus = {
-      ...node,
-      online: true,
-      unclean: false,
-      isUnseen: false,
-      standby: mode === 'standby',
-    };
-    const obstacle = node[mode] && nodeFinding(node.name, inModeOnly);
-    return obstacle ? [obstacle] : [];
-  });
+  const inModeOnly = { online: true, unclean: false, isUnseen: false, standby: mode === 'standby' };
+  const nodes = clusterOrSkip(facts).situation.nodes.filter((node) => node[mode]);
+  return nodes.flatMap((node) => nodeFinding(node.name, { ...node, ...inModeOnly }) ?? []);
 }
 
 export const groupManaged: FormerCheck = (facts) => {

@@ -16,7 +16,7 @@ import { dataChecks } from '../site/rules/data';
 import { databaseChecks } from '../site/rules/database';
 import { fencingChecks } from '../site/rules/fencing';
 import { groupChecks } from '../site/rules/group';
-import { hostChecks, selinuxCheck } from '../site/rules/host';
+import { hostChecks } from '../site/rules/host';
 import { nameChecks } from '../site/rules/names';
 import { networkdCheck, resolverCheck } from '../site/rules/network-managers';
 import { nodeChecks } from '../site/rules/nodes';
@@ -49,7 +49,7 @@ export type CheckFacts = Answers<ReturnType<typeof checkQuestions>>;
 
 /** All checks by group, in display order, with each group's heading. */
 export const checkGroups: Readonly<Record<string, readonly [about: string, checks: readonly Check<CheckFacts>[]]>> = {
-  host: ['this node', [...hostChecks, selinuxCheck]],
+  host: ['this node', hostChecks],
   cluster: ['the cluster', clusterChecks],
   fencing: ['fencing', fencingChecks],
   group: ['the group g-xcat', [...groupChecks, ...runningChecks]],

@@ -36,10 +36,10 @@ export function isProblem(finding: Finding | undefined): finding is Finding {
 
 /**
  * Merges findings into one with the worst severity, and the evidence and remedies of those that are not ok. If all are ok, it has all their
- * evidence.
+ * evidence. Undefined and false are left out, so that a finding can follow its condition.
  */
-export function mergeFindings(...findings: readonly (Finding | undefined)[]): Finding {
-  const all = findings.filter((one) => one !== undefined);
+export function mergeFindings(...findings: readonly (Finding | undefined | false)[]): Finding {
+  const all = findings.flatMap((one) => one || []);
   const wrong = all.filter(({ severity }) => severity !== 'ok');
   const shown = wrong.length > 0 ? wrong : all;
   const remedies = new Map(shown.flatMap(({ remedy }) => (remedy ? [[JSON.stringify(remedy), remedy] as const] : [])));

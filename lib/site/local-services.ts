@@ -13,8 +13,7 @@ import { belongsToRole, catalogue, roleUnits, type ServiceName, serviceNames, un
 import { siteConfigurations } from '../services/data/site-configuration';
 import { engineOf } from '../xcat/cfgloc';
 import { databaseInUse, type SiteTable } from '../xcat/client';
-import type { DatabaseEngine } from '../xcat/layout';
-import { xcatdUnit } from '../xcat/layout';
+import { type DatabaseEngine, xcatdUnit } from '../xcat/layout';
 
 const stopLimitMs = 60_000;
 const gracefulStopMs = 40_000;

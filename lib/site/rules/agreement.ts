@@ -119,9 +119,7 @@ export function versionProblems(here: Versions, there: Versions, node: string): 
   ];
   return compared.flatMap(([what, mine, its]) => {
     if (its === undefined || mine === its) return [];
-    return [
-      problem(`${node} has ${what} ${its}, this node ${mine ?? 'none'}`, 'install the same version on all nodes'),
-    ];
+    return problem(`${node} has ${what} ${its}, this node ${mine ?? 'none'}`, 'install the same version on all nodes');
   });
 }
 
@@ -136,12 +134,10 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
   return records.flatMap(({ node, joined }) => {
     const ahead = Math.round((joined ?? 0) - now);
     if (ahead <= clockToleranceSeconds) return [];
-    return [
-      problem(
-        `the clock of ${node} is at least ${ahead} s ahead of this node's`,
-        'correct both clocks (chronyc makestep)',
-      ),
-    ];
+    return problem(
+      `the clock of ${node} is at least ${ahead} s ahead of this node's`,
+      'correct both clocks (chronyc makestep)',
+    );
   });
 }
 

@@ -27,7 +27,7 @@ export const certificateChecks: readonly Check[] = [
             `not there: ${missing.join(' and ')}`,
             remedy`restore them from a backup, or regenerate them: ${regenerate}`,
           ),
-      ...(all.some(({ trusted }) => trusted === false) ? [authorityFinding(facts)] : []),
+      all.some(({ trusted }) => trusted === false) && authorityFinding(facts),
     );
   }),
   check('certificates-expiry', 'no certificate expires soon', (facts) => {

@@ -51,13 +51,9 @@ export const clusterChecks: readonly Check[] = [
   check('cluster-nodes', 'all nodes are online, and may run resources', (facts) => {
     const { cib, situation, clusterNodes } = clusterOrSkip(facts);
     const unlisted = unlistedNodes({ situation }, facts.corosync ?? '');
+    const statusOf = (name: string) => situation.nodes.find((one) => one.name === name);
     const stateOf = (name: string) =>
-      unlisted.includes(name)
-        ? unlistedFinding(name)
-        : nodeFinding(
-            name,
-            situation.nodes.find((one) => one.name === name),
-          );
+      unlisted.includes(name) ? unlistedFinding(name) : nodeFinding(name, statusOf(name));
     return mergeFindings(
       ...clusterNodes.map((name) => stateOf(name) ?? probeFinding(cib, name) ?? ok(name)),
       ...(unlisted.length > 0 ? [] : obstaclesFor('cluster-nodes', facts)),

@@ -14,8 +14,7 @@ export function dhcpFinding(facts: Facts): Finding {
   const dhcp = valueOrSkip(facts.dhcp);
   if (!dhcp) throw new NotApplicable('no DHCP server runs on this node');
   const advice = `after a failover, clients would depend on this host until their leases end: ${setUpAgain}`;
-  const findings = [...dhcp.faults.map((fault) => warning(fault, advice)), ...networkFindings(facts)];
-  return findings.length === 0 ? ok(dhcp.unit) : mergeFindings(...findings);
+  return mergeFindings(ok(dhcp.unit), ...dhcp.faults.map((fault) => warning(fault, advice)), ...networkFindings(facts));
 }
 
 function networkFindings(facts: Facts): Finding[] {
@@ -43,10 +42,8 @@ function networkFindings(facts: Facts): Finding[] {
 /** Interfaces that makedhcp, makedns or xcatprobe would not find. `reported`: attributes to leave out, such as site.dnsinterfaces. */
 export function interfaceFindings(facts: Facts, reported: readonly (string | undefined)[]): Finding[] {
   const placement = valueOrSkip(facts.placement);
-  const found = placement
-    ? wrongInterfaces(valueOrSkip(facts.tables), placement, valueIfKnown(facts.addressing)?.resolved)
-    : [];
-  return found
+  if (!placement) return [];
+  return wrongInterfaces(valueOrSkip(facts.tables), placement, valueIfKnown(facts.addressing)?.resolved)
     .filter(({ attribute }) => !reported.includes(`site.${attribute}`))
     .map((wrong) => {
       const value = `${wrong.table}.${wrong.attribute} is ${wrong.found || 'not set'}`;

@@ -1,10 +1,11 @@
+import { nodeStates } from '../../cluster/state/history';
 import {
   type CrmHandler,
   callsFenceHandler,
   type DrbdConfiguration,
   fenceHandlers,
 } from '../../host/storage/drbd-configuration';
-import { type Cib, descendants, fencingState, findResource } from '../../pacemaker/cib';
+import { type Cib, fencingState, findResource } from '../../pacemaker/cib';
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { type Finding, isProblem, problem, warning } from '../finding';
@@ -97,8 +98,7 @@ const promotionMs = 10_000;
 /** A handler that cannot read the node states never sees the other node fenced, and waits for its whole timeout. */
 export function waitFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
   const { program, readsTimeStamps, waitSeconds } = handler;
-  const states = descendants(cib.configuration.parent ?? cib.configuration, 'node_state');
-  const hasTimeStamps = states.some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
+  const hasTimeStamps = nodeStates(cib).some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
   if (readsTimeStamps || !hasTimeStamps || !fencingState(cib).enabled) return undefined;
   const evidence = `${program} cannot read this Pacemaker's node states, and waits ${waitSeconds} s whenever a node is lost`;
   // 9.28 has the corrected handler, but until 9.30 a shutdown can take DRBD down before Pacemaker has stopped.

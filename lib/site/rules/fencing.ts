@@ -21,6 +21,7 @@ import { eventTimeText } from '../../pacemaker/fencing/history';
 import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/fencing/timing';
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { NotApplicable, valueIfKnown } from '../fact';
+import { virtualAddressesOf } from '../facts/settings';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, clusterOrSkip, type Facts, obstaclesFor } from '../site';
 import { failedDeviceFinding, leftOffFindings } from './failed-devices';
@@ -91,17 +92,14 @@ export const fencingChecks: readonly Check[] = [
       .filter(({ traits }) => !traits.needsUnfencing)
       .flatMap((device) => {
         const [host, ...more] = hostsOf(device) ?? [];
-        return host !== undefined && more.length === 0 && !device.bannedFrom.includes(host)
-          ? [{ id: device.id, host }]
-          : [];
+        const mayRunThere = host !== undefined && more.length === 0 && !device.bannedFrom.includes(host);
+        return mayRunThere ? [{ resource: device.id, node: host }] : [];
       });
     if (own.length === 0) return ok('each is kept off the node that it fences');
+    const bans = own.map((ban) => ({ ban }));
     return warning(
-      `may run on the node that it fences: ${listText(own.map(({ id }) => id))}`,
-      remedy`ban it there, so that the other node monitors it: ${joinRemedies(
-        own.map(({ id, host }) => ({ ban: { resource: id, node: host } })),
-        ' and ',
-      )}`,
+      `may run on the node that it fences: ${listText(own.map(({ resource }) => resource))}`,
+      remedy`ban it there, so that the other node monitors it: ${joinRemedies(bans, ' and ')}`,
     );
   }),
   check('fencing-tie', 'an isolated node does not fence the healthy one', (facts) => {
@@ -204,7 +202,7 @@ function isGuarded(fencing: Fencing, node: string): boolean {
 /** An arbiter recognises the active node by a virtual address. Up to release 0.3.0, --change-address left it the former one. */
 function staleAddressFinding({ devices }: Fencing, { settings }: Facts): Finding | undefined {
   if (!settings) return undefined;
-  const virtual = [settings, ...settings.extraVips].map(({ ip }) => canonicalIp(ip));
+  const virtual = virtualAddressesOf(settings).map(({ ip }) => canonicalIp(ip));
   const stale = devices.filter(
     ({ kind, params: { ip } }) => kind === 'arbiter' && ip && !virtual.includes(canonicalIp(ip)),
   );

@@ -113,19 +113,17 @@ export const groupChecks: readonly Check[] = [
     const { cib, clusterNodes } = registeredCluster(facts);
     const obstacles = obstaclesFor('group-nodes', facts);
     if (obstacles.length > 0) return mergeFindings(...obstacles);
-    const joined = storageOrSkip(facts).records.map(({ node }) => node);
+    const { joined, banned, left } = bansOf(facts);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
     const strange = allowed.filter((node) => !joined.includes(node));
-    const { banned, left } = bansOf(facts);
     return mergeFindings(
       left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
-      strange.length === 0
-        ? ok('')
-        : problem(
-            `may run on ${listText(strange)}, where xcatha-setup has not run`,
-            'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
-          ),
-      banned.length === 0 ? ok('') : bannedNodesFinding(facts),
+      strange.length > 0 &&
+        problem(
+          `may run on ${listText(strange)}, where xcatha-setup has not run`,
+          'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
+        ),
+      banned.length > 0 && bannedNodesFinding(facts),
     );
   }),
   check('group-constraints', 'no cli-ban or cli-prefer is left over', (facts) => {
@@ -144,13 +142,13 @@ export const groupChecks: readonly Check[] = [
   }),
 ];
 
-/** The constraints that keep the group off a node that is set up, and the set-up nodes that are left. */
+/** The nodes that are set up, the constraints that keep the group off one of them, and those that are left. */
 function bansOf(facts: Facts) {
   const { cib, clusterNodes } = registeredCluster(facts);
   const joined = storageOrSkip(facts).records.map(({ node }) => node);
   const banned = bans(cib).filter(({ node }) => joined.includes(node));
   const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
-  return { banned, left };
+  return { joined, banned, left };
 }
 
 export function bannedNodesFinding(facts: Facts): Finding {

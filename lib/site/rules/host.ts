@@ -49,7 +49,7 @@ export const hostChecks: readonly Check[] = [
     return mergeFindings(
       toolFinding(installed, requiredTools, true),
       toolFinding(installed, usefulTools, false),
-      ...(facts.settings ? [databaseToolFinding(facts)] : []),
+      facts.settings && databaseToolFinding(facts),
     );
   }),
   check('time-service', 'a time service runs', ({ time }) => {
@@ -97,6 +97,12 @@ export const hostChecks: readonly Check[] = [
       ? ok('its units and directories are known')
       : warning(assumptions, 'check that these are the units and directories of this node'),
   ),
+  check('selinux', 'SELinux is disabled or permissive', (facts) => {
+    const state = valueOrSkip(facts.selinux);
+    const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
+    // On the active node the services evidently work. On a passive node they might fail to start.
+    return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
+  }),
 ];
 
 export function databaseToolFinding(facts: Facts): Finding {
@@ -119,13 +125,6 @@ export function toolFinding(
   return (needed ? problem : warning)(`not installed: ${evidence.join('; ')}`, advice);
 }
 
-export const selinuxCheck: Check = check('selinux', 'SELinux is disabled or permissive', (facts) => {
-  const state = valueOrSkip(facts.selinux);
-  const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
-  // On the active node the services evidently work. On a passive node they might fail to start.
-  return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
-});
-
 const bootFindings = {
   configuration: warning(`${selinuxConfig} makes SELinux enforcing at the next boot`, {
     command: `sed -i 's/^SELINUX=.*/SELINUX=permissive/' ${selinuxConfig}`,
@@ -140,9 +139,7 @@ export function selinuxFinding(state: SelinuxState | undefined): Finding | undef
   const { isEnforcing, atBoot } = state ?? {};
   if (!isEnforcing && atBoot === undefined) return undefined;
   return mergeFindings(
-    isEnforcing
-      ? warning('SELinux is enforcing, which can deny the services their shared files', 'setenforce 0')
-      : undefined,
+    isEnforcing && warning('SELinux is enforcing, which can deny the services their shared files', 'setenforce 0'),
     atBoot && bootFindings[atBoot],
   );
 }

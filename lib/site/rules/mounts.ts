@@ -20,36 +20,29 @@ export const filesystemAgentPackage: PackageNames = {
  * mounts it by hand, on one node at a time.
  */
 export function mountProblems(filesystem: FileSystemRequest, directory: string, mounts: readonly Mount[]): Finding[] {
-  const problems: Finding[] = [];
-  const mount = mountAt(mounts, directory);
-  if (!mount) {
-    const { device } = filesystem;
-    const isMissing = device.startsWith('/') && !existsSync(device);
-    const command = mountByHand(filesystem, directory);
-    problems.push(
-      isMissing
-        ? problem(
-            `nothing is mounted at ${directory}, and this node has no ${device}`,
-            'correct --device, or connect it',
-          )
-        : problem(`nothing is mounted at ${directory}`, remedy`for the set-up, and on one node at a time, ${command}`),
-    );
-  } else if (!sameType(mount.type, filesystem.type)) {
-    problems.push(
-      problem(`${directory} is ${mount.type}, --fstype says ${filesystem.type}`, 'mount the right one, or correct it'),
-    );
-  } else {
-    const wrong = deviceProblem(filesystem.device, mount);
-    if (wrong) problems.push(wrong);
-  }
-  return [...problems, ...agentProblems()];
+  const wrong = mountProblem(filesystem, directory, mountAt(mounts, directory));
+  return [...(wrong ? [wrong] : []), ...agentProblems()];
+}
+
+function mountProblem(filesystem: FileSystemRequest, directory: string, mount: Mount | undefined): Finding | undefined {
+  const { device, type } = filesystem;
+  if (mount && sameType(mount.type, type)) return deviceProblem(device, mount);
+  if (mount)
+    return problem(`${directory} is ${mount.type}, --fstype says ${type}`, 'mount the right one, or correct it');
+  const unmounted = `nothing is mounted at ${directory}`;
+  if (isAbsent(device))
+    return problem(`${unmounted}, and this node has no ${device}`, 'correct --device, or connect it');
+  return problem(unmounted, remedy`for the set-up, and on one node at a time, ${mountByHand(filesystem, directory)}`);
+}
+
+function isAbsent(device: string): boolean {
+  return device.startsWith('/') && !existsSync(device);
 }
 
 /** Why the cluster could not mount the file system on this node, while another node has it mounted. */
 export function absentDeviceProblems({ device }: FileSystemRequest): Finding[] {
-  const isMissing = device.startsWith('/') && !existsSync(device);
   const advice = 'connect the shared disk to it, but do not mount it';
-  return [...(isMissing ? [problem(`this node has no ${device}`, advice)] : []), ...agentProblems()];
+  return [...(isAbsent(device) ? [problem(`this node has no ${device}`, advice)] : []), ...agentProblems()];
 }
 
 /** A node that joins a running pair must not have the file system mounted: Pacemaker would find it active twice, and restart everything. */

@@ -4,43 +4,35 @@ import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolverObstacle } from '../facts/network-managers';
 import { type Finding, mergeFindings, ok, warning } from '../finding';
-import { type Check, check, isActive, settingsOrSkip } from '../site';
+import { check, isActive, settingsOrSkip } from '../site';
 
 // Programs that configure the host's network, and would undo what xcat-vip sets.
 
-export const networkdCheck: Check = check(
-  'vip-kept',
-  'systemd-networkd does not remove the virtual addresses',
-  (facts) => {
-    settingsOrSkip(facts);
-    const links = valueOrSkip(facts.networkdLinks);
-    if (links.length === 0) throw new NotApplicable('systemd-networkd does not manage their interfaces');
-    const findings = links.map(({ nic, keeps, dropIn, setting }) => {
-      if (keeps) return ok(`${nic} has KeepConfiguration`);
-      if (!isActive(facts)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
-      const command = `mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`;
-      return warning(
-        `${nic} has no KeepConfiguration, so a restart of systemd-networkd would restart the management node`,
-        remedy`the next start of xcat-vip sets it; to set it now: ${{ command }}`,
-      );
-    });
-    return mergeFindings(...findings);
-  },
-);
+export const networkdCheck = check('vip-kept', 'systemd-networkd does not remove the virtual addresses', (facts) => {
+  settingsOrSkip(facts);
+  const links = valueOrSkip(facts.networkdLinks);
+  if (links.length === 0) throw new NotApplicable('systemd-networkd does not manage their interfaces');
+  const findings = links.map(({ nic, keeps, dropIn, setting }) => {
+    if (keeps) return ok(`${nic} has KeepConfiguration`);
+    if (!isActive(facts)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
+    const command = `mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`;
+    return warning(
+      `${nic} has no KeepConfiguration, so a restart of systemd-networkd would restart the management node`,
+      remedy`the next start of xcat-vip sets it; to set it now: ${{ command }}`,
+    );
+  });
+  return mergeFindings(...findings);
+});
 
 const disableNameserver = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;
 
-export const resolverCheck: Check = check(
-  'names-resolver',
-  'the virtual address can be the first name server',
-  (facts) => {
-    const { ip, setNameserver } = settingsOrSkip(facts);
-    if (!setNameserver) throw new NotApplicable('set_nameserver is false');
-    if (valueIfKnown(facts.externalDns))
-      return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, disableNameserver);
-    return resolverFinding(ip, valueOrSkip(facts.resolverObstacle)) ?? ok('no other program overwrites it');
-  },
-);
+export const resolverCheck = check('names-resolver', 'the virtual address can be the first name server', (facts) => {
+  const { ip, setNameserver } = settingsOrSkip(facts);
+  if (!setNameserver) throw new NotApplicable('set_nameserver is false');
+  if (valueIfKnown(facts.externalDns))
+    return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, disableNameserver);
+  return resolverFinding(ip, valueOrSkip(facts.resolverObstacle)) ?? ok('no other program overwrites it');
+});
 
 /** How to give each program that writes resolv.conf a first name server. */
 const keeperAdvice: Readonly<Record<string, (ip: string) => Remedy>> = {

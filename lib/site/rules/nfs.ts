@@ -12,7 +12,8 @@ export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts
     throw new NotApplicable('the cluster does not run the NFS server');
   const { shared, own, missing, isTracked } = nfs;
   const active = isActive(facts);
-  const warnings = [
+  return mergeFindings(
+    ok(active ? listText(shared) : 'the active node has the exports'),
     !active &&
       shared.length > 0 &&
       warning(
@@ -40,9 +41,5 @@ export const nfsCheck = check('exports-failover', 'NFS clients keep their mounts
         `this host also exports ${listText(own)}: an NFSv4.1 or 4.2 client that mounts both the host's own and a virtual address loses one of the mounts at a failover`,
         'mount the two with different NFS versions, or share those paths too (--share)',
       ),
-  ];
-  return mergeFindings(
-    ok(active ? listText(shared) : 'the active node has the exports'),
-    ...warnings.filter((one) => one !== false),
   );
 });

@@ -3,7 +3,7 @@ import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
 import { drbdClones, promotionScore } from '../../cluster/state/drbd';
 import { moveConstraints } from '../../cluster/state/group';
-import { failCounts } from '../../cluster/state/history';
+import { failCounts, nodeStates } from '../../cluster/state/history';
 import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
 import { ReturnCode } from '../../ocf/return-codes';
 import {
@@ -48,7 +48,7 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
   const failed = [...failCounts(cib), ...situation.failures.filter(({ code }) => code !== ReturnCode.degraded)].flatMap(
     (one) => (one.node === node ? [withoutInstance(one.resource)] : []),
   );
-  const history = descendants(cib.configuration.parent ?? cib.configuration, 'node_state')
+  const history = nodeStates(cib)
     .filter(({ attributes }) => attributes.uname === node)
     .flatMap((state) => descendants(state, 'lrm_resource'));
   const recordsOf = (id: string) => [

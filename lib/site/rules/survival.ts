@@ -115,12 +115,8 @@ function deviceFault(
   const bans = situation.bans.filter(({ resource }) => resource === id || resource === instances[0]?.group);
   if (survivors.every((name) => bans.some(({ node }) => node === name))) {
     const ids = bans.filter(({ node }) => node !== lost).map((ban) => constraintWith(cib, ban.id));
-    return problem(
-      `${cannot}: ${id} has a negative score on ${listText(survivors)} by the constraint ${listText(ids)}`,
-      {
-        deleteConstraint: ids.join(' '),
-      },
-    );
+    const evidence = `${cannot}: ${id} has a negative score on ${listText(survivors)} by the constraint ${listText(ids)}`;
+    return problem(evidence, { deleteConstraint: ids.join(' ') });
   }
   if (after && !after.some((one) => isInstance(one) && isStarted(one))) {
     const advice = remedy`crm_mon -1rf and crm_simulate --live-check --show-scores show why; after a failure, ${{ cleanup: id }}`;

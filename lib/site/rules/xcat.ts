@@ -116,9 +116,8 @@ function uncorrectableFinding(facts: Facts): Finding | undefined {
 
 function oneHostFinding(facts: Facts): Finding | undefined {
   const placement = valueIfKnown(facts.placement);
-  const found = placement
-    ? oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved)
-    : [];
+  if (!placement) return undefined;
+  const found = oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
   return found.length === 0 ? undefined : warning(firstFew(found), oneHostAdvice);
 }
 
