@@ -5,12 +5,11 @@ import { backUp } from '../backup/backup';
 import { leftOutLines } from '../backup/left-out';
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
-import { maskKeys } from '../ocf/secrets';
 import { type OptionTexts, optionTable } from '../site/options';
 import { Refusal } from '../site/refusal';
 import { addSubcommand } from './command';
 import { describeError } from './errors';
-import { print } from './terminal';
+import { print, tell } from './terminal';
 
 const help = `
 Examples:
@@ -62,10 +61,6 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   }
   log(`backup complete: ${result.path}`);
   print(`${result.path}\n`);
-}
-
-function tell(text: string): void {
-  process.stderr.write(`xcatha-setup: ${maskKeys(text)}\n`);
 }
 
 function reportError(error: unknown): void {

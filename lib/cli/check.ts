@@ -4,10 +4,10 @@ import { localClusterShell, remedyLines, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
 import { maskKeys } from '../ocf/secrets';
 import { valueIfKnown } from '../site/fact';
-import { type Finding, type Severity, severities } from '../site/finding';
+import { type Finding, severities } from '../site/finding';
 import { addReadOnlyCommand } from './command';
 import { checkAliases } from './compat';
-import { coloured, print, standardTerminal, type Terminal } from './terminal';
+import { coloured, print, standardTerminal, type Terminal, tell } from './terminal';
 
 const exitCodes = `
 Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a check with an unknown result;
@@ -17,7 +17,7 @@ Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a 
 export function addCheckCommand(program: Command): void {
   const description = 'check this node, the cluster and the shared data; changes nothing';
   addReadOnlyCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
-    await awaitJoin((text) => process.stderr.write(`xcatha-setup: ${text}\n`));
+    await awaitJoin(tell);
     const facts = await gatherSiteFacts();
     const results = inspect(facts);
     const terminal = standardTerminal(process.stdout, process.env);
@@ -41,13 +41,7 @@ export function withAdvice<T extends Finding>(findings: readonly T[], { tools }:
 
 type Row = ReturnType<typeof withAdvice<CheckResult>>[number];
 
-const marks: Readonly<Record<Severity, readonly [string, 'green' | 'yellow' | 'red' | 'dim']>> = {
-  ok: ['ok', 'green'],
-  skipped: ['skipped', 'dim'],
-  unknown: ['unknown', 'yellow'],
-  warning: ['warning', 'yellow'],
-  problem: ['problem', 'red'],
-};
+const colours = { ok: 'green', skipped: 'dim', unknown: 'yellow', warning: 'yellow', problem: 'red' } as const;
 
 /** The length of the longest id. */
 const idWidth = 22;
@@ -71,8 +65,7 @@ function hasFound({ state, advice }: Row): boolean {
 
 function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[] {
   const { id, title, state, evidence, adviceLines, details = [] } = result;
-  const [word, colour] = marks[state];
-  const line = `  ${coloured(terminal, colour, word.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
+  const line = `  ${coloured(terminal, colours[state], state.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
   if (!hasFound(result) && shown !== 'evidence') return [line];
   const label = state === 'ok' ? 'note: ' : 'to do:';
   // A command is indented, and does not share its line with the label.
@@ -88,8 +81,7 @@ function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[
 function summary(results: readonly Row[], terminal: Terminal): string {
   const counts = [...severities].reverse().flatMap((state) => {
     const count = results.filter((result) => result.state === state).length;
-    const [word, colour] = marks[state];
-    return count === 0 ? [] : [coloured(terminal, colour, `${count} ${word}`)];
+    return count === 0 ? [] : [coloured(terminal, colours[state], `${count} ${state}`)];
   });
   return `${results.length} checks: ${counts.join(', ')}`;
 }

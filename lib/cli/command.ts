@@ -1,15 +1,16 @@
 import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
-import { maskKeys } from '../ocf/secrets';
 import { release } from '../release';
 import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../site/options';
 import { guardValues, subcommandFirst } from './arguments';
+import { tell } from './terminal';
 
 /** Exit codes of both programs. */
 export const exit = { done: 0, failed: 1, refused: 2 } as const;
 
 /** The exit code of a read-only command that could not check anything. */
 const exitNotChecked = 3;
+const needsRoot = "needs access to the cluster, the shared directory and xCAT's certificate: run it as root";
 
 /** Creates a program's command-line definition. The help, the manual page and the shell completion are generated from it. */
 export function newProgram(name: string, usage: string, description: string, examples: string): Command {
@@ -90,20 +91,12 @@ export function addReadOnlyCommand(
     .addHelpText('after', exitCodes)
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : exitNotChecked))
     .action(async (flags: Options) => {
-      process.exitCode = await asRoot(name, () => work(flags));
+      try {
+        if (process.getuid?.() !== 0) throw new Error(`${name} ${needsRoot}`);
+        process.exitCode = await work(flags);
+      } catch (error) {
+        tell(messageOf(error));
+        process.exitCode = exitNotChecked;
+      }
     });
-}
-
-async function asRoot(name: string, work: () => Promise<number>): Promise<number> {
-  try {
-    if (process.getuid?.() !== 0) {
-      throw new Error(
-        `${name} needs access to the cluster, the shared directory and xCAT's certificate: run it as root`,
-      );
-    }
-    return await work();
-  } catch (error) {
-    process.stderr.write(`xcatha-setup: ${maskKeys(messageOf(error))}\n`);
-    return exitNotChecked;
-  }
 }

@@ -1,5 +1,5 @@
 import * as former from '../check/compat';
-import { type CheckFacts, type CheckResult, checkNamed, findingOf } from '../check/inspect';
+import { type CheckFacts, checkNamed, findingOf } from '../check/inspect';
 import { valueOrSkip } from '../site/fact';
 import { requiredTools, usefulTools } from '../site/facts/tools';
 import type { StepId } from '../site/journal';
@@ -10,53 +10,48 @@ import { joinedFinding, setsFinding, versionFinding } from '../site/rules/nodes'
 import { attributesFinding, siteFinding } from '../site/rules/xcat';
 
 type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.FormerCheck];
-type StepAlias = readonly [replacedBy: StepId, title: string];
 
 /**
- * Every id that a release has published and that has since been replaced. It still appears in --json, with the key `replacedBy`, but not in
+ * Every check id that a release has published and that has since been replaced. It still appears in --json, with the key `replacedBy`, but not in
  * text output, and it does not affect the exit code. Never remove an entry.
  */
-const aliases: { checks: Record<string, CheckAlias>; steps: Record<string, StepAlias> } = {
-  checks: {
-    'tools-required': [
-      'host',
-      ['tools-installed'],
-      ({ tools }) => toolFinding(valueOrSkip(tools), requiredTools, true),
-    ],
-    'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), usefulTools, false)],
-    'tools-database': ['host', ['tools-installed'], databaseToolFinding],
-    'cluster-quorum': ['cluster', ['cluster-in-charge'], former.quorum],
-    'cluster-standby': ['cluster', ['cluster-nodes'], former.standby],
-    'cluster-maintenance': ['cluster', ['cluster-in-charge', 'cluster-nodes'], former.maintenance],
-    'fencing-running': ['fencing', ['fencing-failures'], former.fencingDevices],
-    'fencing-history': ['fencing', ['fencing-failures'], former.fencingHistory],
-    'group-kept-off': ['group', ['group-nodes'], bannedNodesFinding],
-    'group-managed': ['group', ['cluster-in-charge'], former.groupManaged],
-    'storage-writable': ['storage', ['storage-access'], former.storageWritable],
-    'data-paths': ['data', ['data-set'], former.dataPaths],
-    'data-detached': ['data', ['data-attached'], former.onPassiveNode],
-    'nodes-joined': ['nodes', ['group-nodes'], joinedFinding],
-    'nodes-set': ['nodes', ['nodes-agree'], setsFinding],
-    'nodes-xcat-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'xcatVersion')],
-    'nodes-distribution': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'distribution')],
-    'nodes-database-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'databaseVersion')],
-    'vip-absent': ['network', ['vip-held'], former.onPassiveNode],
-    'hosts-vip': ['names', ['names-resolution'], former.hostsEntry],
-    'cfgloc-engine': ['database', ['database-cfgloc'], former.cfglocEngine],
-    'cfgloc-host': ['database', ['database-cfgloc'], former.cfglocHost],
-    'site-master': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'master')],
-    'site-nameservers': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'nameservers')],
-    'site-dhcpinterfaces': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'dhcpinterfaces')],
-    'networks-tftpserver': ['xcat', ['tables-address'], columns('networks', 'tftpserver')],
-    'networks-servers': ['xcat', ['tables-address'], columns('networks', 'dhcpserver', 'nameservers')],
-    'noderes-servers': ['xcat', ['tables-address'], columns('noderes', 'xcatmaster', 'tftpserver', 'nfsserver')],
-    'services-stopped': ['services', ['services-running'], former.onPassiveNode],
-    'certificates-pair': ['certificates', ['certificates-there'], authorityFinding],
-  },
-  steps: {
-    hostname: ['vip', 'the virtual host name is set, for the time of the set-up'],
-    xcat: ['links', 'xcatd answers, for the time of the set-up'],
-  },
+const formerChecks: Record<string, CheckAlias> = {
+  'tools-required': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), requiredTools, true)],
+  'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), usefulTools, false)],
+  'tools-database': ['host', ['tools-installed'], databaseToolFinding],
+  'cluster-quorum': ['cluster', ['cluster-in-charge'], former.quorum],
+  'cluster-standby': ['cluster', ['cluster-nodes'], former.standby],
+  'cluster-maintenance': ['cluster', ['cluster-in-charge', 'cluster-nodes'], former.maintenance],
+  'fencing-running': ['fencing', ['fencing-failures'], former.fencingDevices],
+  'fencing-history': ['fencing', ['fencing-failures'], former.fencingHistory],
+  'group-kept-off': ['group', ['group-nodes'], bannedNodesFinding],
+  'group-managed': ['group', ['cluster-in-charge'], former.groupManaged],
+  'storage-writable': ['storage', ['storage-access'], former.storageWritable],
+  'data-paths': ['data', ['data-set'], former.dataPaths],
+  'data-detached': ['data', ['data-attached'], former.onPassiveNode],
+  'nodes-joined': ['nodes', ['group-nodes'], joinedFinding],
+  'nodes-set': ['nodes', ['nodes-agree'], setsFinding],
+  'nodes-xcat-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'xcatVersion')],
+  'nodes-distribution': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'distribution')],
+  'nodes-database-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'databaseVersion')],
+  'vip-absent': ['network', ['vip-held'], former.onPassiveNode],
+  'hosts-vip': ['names', ['names-resolution'], former.hostsEntry],
+  'cfgloc-engine': ['database', ['database-cfgloc'], former.cfglocEngine],
+  'cfgloc-host': ['database', ['database-cfgloc'], former.cfglocHost],
+  'site-master': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'master')],
+  'site-nameservers': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'nameservers')],
+  'site-dhcpinterfaces': ['xcat', ['tables-address'], (facts) => siteFinding(facts, 'dhcpinterfaces')],
+  'networks-tftpserver': ['xcat', ['tables-address'], columns('networks', 'tftpserver')],
+  'networks-servers': ['xcat', ['tables-address'], columns('networks', 'dhcpserver', 'nameservers')],
+  'noderes-servers': ['xcat', ['tables-address'], columns('noderes', 'xcatmaster', 'tftpserver', 'nfsserver')],
+  'services-stopped': ['services', ['services-running'], former.onPassiveNode],
+  'certificates-pair': ['certificates', ['certificates-there'], authorityFinding],
+};
+
+/** The same for the steps of the set-up. */
+const formerSteps: Record<string, readonly [replacedBy: StepId, title: string]> = {
+  hostname: ['vip', 'the virtual host name is set, for the time of the set-up'],
+  xcat: ['links', 'xcatd answers, for the time of the set-up'],
 };
 
 function columns(table: string, ...names: string[]): former.FormerCheck {
@@ -64,10 +59,8 @@ function columns(table: string, ...names: string[]): former.FormerCheck {
 }
 
 /** Returns the results of the replaced checks. An exception in a check becomes its finding. */
-export function checkAliases(
-  facts: CheckFacts,
-): (Omit<CheckResult, 'title'> & { readonly replacedBy: readonly string[] })[] {
-  return Object.entries(aliases.checks).map(([id, [group, replacedBy, judge]]) => {
+export function checkAliases(facts: CheckFacts) {
+  return Object.entries(formerChecks).map(([id, [group, replacedBy, judge]]) => {
     const successor = checkNamed(replacedBy[0]);
     return { ...findingOf(() => judge(facts, successor.judge), facts), id, group, replacedBy };
   });
@@ -77,7 +70,7 @@ export function checkAliases(
 export function withStepAliases(steps: readonly { readonly id: string }[]): object[] {
   return steps.flatMap((step) => [
     step,
-    ...Object.entries(aliases.steps)
+    ...Object.entries(formerSteps)
       .filter(([, [successor]]) => successor === step.id)
       .map(([id, [, title]]) => ({
         ...step,

@@ -1,8 +1,11 @@
 import type { Command } from 'commander';
+import { plannedFencing } from '../cluster/configuration/arbiter';
+import { exposedSecretWarnings, readFence, strippedValueWarnings } from '../cluster/configuration/fencing';
 import { buildModel } from '../cluster/configuration/model';
 import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
 import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
+import { inspectDevice } from '../cluster/fencing/traits';
 import { resolveStorage } from '../cluster/state/storage';
 import { features } from '../features/features';
 import { trimSlash } from '../host/files/paths';
@@ -10,10 +13,12 @@ import { Failure, messageOf } from '../ocf/failure';
 import { printable } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/return-codes';
 import { queryCib } from '../pacemaker/access';
+import { fenceId, isArbiterId } from '../pacemaker/fencing/devices';
+import { defaultFencing, readFencing } from '../pacemaker/fencing/topology';
 import { fenceProblems, flagsOf, optionValues } from '../setup/read-options';
 import { type OptionTexts, optionTable } from '../site/options';
+import { warn } from './arguments';
 import { addOptions } from './command';
-import { fencingToGenerate } from './generate-fencing';
 import { print } from './terminal';
 
 /** Adds `generate`, which prints the cluster configuration and changes nothing. */
@@ -27,19 +32,13 @@ export function addGenerateCommand(program: Command): void {
     .configureOutput({ outputError: (text, write) => write(text.replace(/^error: /, 'xcatha-setup: ')) })
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : ReturnCode.arguments))
     .action(async (texts: OptionTexts) => {
-      process.exitCode = await printConfiguration(texts);
+      try {
+        print(await generate(texts));
+      } catch (error) {
+        process.stderr.write(`xcatha-setup: ${messageOf(error)}\n`);
+        process.exitCode = error instanceof Failure ? error.code : 1;
+      }
     });
-}
-
-/** Prints the configuration, or one line that says what is wrong; returns the exit code. */
-async function printConfiguration(texts: OptionTexts): Promise<number> {
-  try {
-    print(await generate(texts));
-    return 0;
-  } catch (error) {
-    process.stderr.write(`xcatha-setup: ${messageOf(error)}\n`);
-    return error instanceof Failure ? error.code : 1;
-  }
 }
 
 /** The configuration's text. @throws Failure `bad-option` (2), `bad-template` (2), `after-unknown`, `after-fencing`, `after-not-promotable`. */
@@ -66,8 +65,7 @@ export async function generate(texts: OptionTexts): Promise<string> {
   }
   const [fencesWrong] = fenceProblems(options);
   if (fencesWrong) throw badOption(fencesWrong);
-  const { fences, existing, warnings } = await fencingToGenerate(options.fences ?? []);
-  for (const warning of warnings) process.stderr.write(`xcatha-setup: warning: ${warning}\n`);
+  const { fences, existing } = await fencingToGenerate(options.fences ?? []);
   // Use the same defaults as the set-up.
   const { ip = '', directory = '', attach = 'bind' } = options;
   const shareList = options.shares && [...new Set(options.shares.map(trimSlash))].join(',');
@@ -90,6 +88,39 @@ async function storageOf(text: string): Promise<Storage> {
   const said = readStorage(text);
   const cib = await queryCib().catch(() => undefined);
   return cib ? resolveStorage(text, cib) : said;
+}
+
+/**
+ * Returns the fencing configuration for `generate`. It works without the fence agents and without a cluster, but uses them if available,
+ * because levels that omitted the cluster's existing devices would disable those.
+ */
+async function fencingToGenerate(texts: readonly string[]) {
+  const requested = texts.map(readFence);
+  if (requested.length === 0) return { fences: [], existing: defaultFencing };
+  const fences = await Promise.all(requested.map(async (fence) => ({ ...fence, traits: await inspectDevice(fence) })));
+  const live = await queryCib().then(readFencing, () => defaultFencing);
+  const printed = fences.map(({ node }) => fenceId(node));
+  const existing = {
+    ...live,
+    levels: [],
+    devices: live.devices.filter(({ id }) => !printed.includes(id) && !isArbiterId(id)),
+  };
+  const warnings = [...texts.flatMap(exposedSecretWarnings), ...fences.flatMap(strippedValueWarnings)];
+  if (live.levels.length > 0) {
+    warnings.push(
+      'the cluster has fencing levels, which loading this replaces or duplicates: xcatha-setup --fence keeps them',
+    );
+  } else if (existing.devices.length > 0) {
+    warnings.push("the levels name the cluster's own fencing devices too: after loading, run xcatha-setup check");
+  }
+  const kinds = plannedFencing(existing, fences).devices.map(({ kind }) => kind);
+  if (!kinds.includes('power')) {
+    warnings.push(
+      'none of these devices powers a node off, so a fenced node keeps the virtual address: add one that does',
+    );
+  }
+  for (const warning of warnings) warn('xcatha-setup', warning);
+  return { fences, existing };
 }
 
 function badOption(text: string): Failure {

@@ -1,12 +1,17 @@
+import { write } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { promisify } from 'node:util';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { openSyslog } from '../host/syslog';
+import { errnoOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { maskKeys } from '../ocf/secrets';
-import { OutputQueue } from './output-queue';
 import { eraseLine, standardTerminal, type Terminal } from './terminal';
 
 const interruptions = ['SIGINT', 'SIGTERM'] as const;
+/** The delay before retrying a write to a full pipe. */
+const pauseMs = 50;
 
 /**
  * The administrator's session, for a command that has to outlive it. Stopping the management node cuts off ssh sessions to the virtual
@@ -19,7 +24,8 @@ export class Session {
   readonly syslog: (line: string) => void;
   /** Determined at the start: a terminal that has hung up looks like none, and the plan would then run unconfirmed. */
   readonly hasTerminal = isatty(0) && isatty(1);
-  private readonly output = new OutputQueue();
+  /** Resolves once all output so far has been written, or its reader has gone. */
+  private written = Promise.resolve();
   private readonly hangup = new AbortController();
   private interruption: AbortController | undefined;
 
@@ -30,7 +36,7 @@ export class Session {
     useSeparateProcessGroups();
     const queued = (stream: NodeJS.WriteStream, descriptor: number): Terminal => ({
       ...standardTerminal(stream, process.env),
-      write: (text) => this.output.add(descriptor, maskKeys(text)),
+      write: (text) => this.enqueue(descriptor, maskKeys(text)),
     });
     this.stdout = queued(process.stdout, 1);
     this.stderr = queued(process.stderr, 2);
@@ -73,7 +79,15 @@ export class Session {
   /** Waits for a slow reader to take the rest of the output. The work is over, so Ctrl-C and kill end the program again. */
   close(): Promise<void> {
     for (const signal of interruptions) process.off(signal, this.interrupt);
-    return this.output.drained();
+    return this.written;
+  }
+
+  /**
+   * Writes in order and in the background. process.stdout would block the whole program on a terminal or pipe that nobody reads, such as an
+   * ssh session to an address that has gone.
+   */
+  private enqueue(descriptor: number, text: string): void {
+    this.written = this.written.then(() => writeOrDrop(descriptor, text));
   }
 
   private readonly interrupt = (signal: NodeJS.Signals): void => {
@@ -83,4 +97,15 @@ export class Session {
     this.syslog(text);
     this.interruption?.abort();
   };
+}
+
+async function writeOrDrop(descriptor: number, text: string): Promise<void> {
+  for (let rest = Buffer.from(text); rest.length > 0; ) {
+    try {
+      rest = rest.subarray((await promisify(write)(descriptor, rest)).bytesWritten);
+    } catch (error) {
+      if (errnoOf(error) !== 'EAGAIN') return;
+      await sleep(pauseMs);
+    }
+  }
 }

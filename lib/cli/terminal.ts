@@ -1,5 +1,6 @@
 import { writeOut } from '../host/files/output';
 import { errnoOf, messageOf } from '../ocf/failure';
+import { maskKeys } from '../ocf/secrets';
 
 /** An output stream and its capabilities. */
 export interface Terminal {
@@ -31,6 +32,11 @@ const codes = { red: 31, green: 32, yellow: 33, dim: 2, bold: 1 } as const;
 /** Colours a text, if the terminal uses colours. */
 export function coloured(terminal: Terminal, colour: keyof typeof codes, text: string): string {
   return terminal.colour ? `\x1b[${codes[colour]}m${text}\x1b[0m` : text;
+}
+
+/** Writes a message of xcatha-setup to standard error, in a command that has no Session. */
+export function tell(text: string): void {
+  process.stderr.write(`xcatha-setup: ${maskKeys(text)}\n`);
 }
 
 /**
