@@ -15,8 +15,8 @@ import { type Row, type SiteTable, siteOf } from '../xcat/client';
 import { pastableRanges } from '../xcat/node-range';
 import { groupedBy } from '../xcat/references/change';
 import { enabledRows } from '../xcat/references/rows';
+import { recordedMove } from './status/last-move';
 import { outagesSince } from './status/outages';
-import { recordedMove } from './status/recorded-move';
 
 /** The compute nodes whose boot the last takeover, or a restart since, may have cut off. */
 export interface StuckBoots {

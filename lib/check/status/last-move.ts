@@ -1,8 +1,9 @@
-import { groupStarts, latest, type OperationRecord } from '../../cluster/state/history';
-import type { Notice } from '../../cluster/state/log';
+import { groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
+import { type ClusterLog, mergeHistory, type Notice } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/situation';
-import { isConfirmation } from '../../pacemaker/fencing/history';
+import { distinctEvents, isConfirmation } from '../../pacemaker/fencing/history';
 import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
+import type { Cluster } from '../../site/facts/cluster';
 
 /** One event in the timeline of a move. */
 export interface MoveEvent {
@@ -46,6 +47,18 @@ const departures: Partial<Record<Notice['what'], string>> = {
   leaving: 'was shut down cleanly, or Pacemaker was stopped there',
   unreachable: 'could not reach the network',
 };
+
+/** Returns how the group came to `node`, according to the cluster and its log. */
+export function recordedMove({ cib, situation }: Cluster, log: ClusterLog, node: string): LastMove | undefined {
+  const isNode = (target: string) => situation.nodes.some(({ name }) => name === target);
+  return lastMove(
+    mergeHistory(operations(cib), log),
+    distinctEvents(situation.fencing).filter(({ target }) => isNode(target)),
+    node,
+    log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject)),
+    situation.resources.map(({ id }) => id),
+  );
+}
 
 /**
  * Reconstructs how the management node came to the active node, from the failures, fencings and requests between its previous start and

@@ -42,8 +42,7 @@ import { isGroupInTransition, isMountedElsewhere, settingsOrSkip, siteQuestions 
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { findStuckBoots, hostClock, stuckBootReport } from '../stuck-boots';
-import { withoutDns } from './last-move';
-import { recordedMove } from './recorded-move';
+import { recordedMove, withoutDns } from './last-move';
 
 /** The overall timeout for gathering the status. */
 const statusMs = 45_000;
@@ -67,38 +66,24 @@ export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
 export async function statusFacts({ withBoots = false } = {}) {
   const deadline = Deadline.in(statusMs);
   const site = siteQuestions(deadline);
-  const {
-    cluster,
-    role,
-    registered,
-    storage,
-    services,
-    roleServices,
-    atWork,
-    unfinished,
-    removing,
-    corosync,
-    fenceTraits,
-  } = site;
+  const { cluster, registered, storage } = site;
   /** The cluster's log on this node. */
   const log = once(async () => {
     const cib = valueIfKnown(await cluster())?.cib;
     return cib ? clusterLog(cib, new Date()) : emptyLog;
   });
   return answersTo({
-    ...{
-      cluster,
-      role,
-      settings: registered,
-      storage,
-      services,
-      roleServices,
-      atWork,
-      unfinished,
-      removing,
-      corosync,
-      fenceTraits,
-    },
+    cluster,
+    settings: registered,
+    storage,
+    role: site.role,
+    services: site.services,
+    roleServices: site.roleServices,
+    atWork: site.atWork,
+    unfinished: site.unfinished,
+    removing: site.removing,
+    corosync: site.corosync,
+    fenceTraits: site.fenceTraits,
     forecast: site.forecast,
     ...verdictQuestions(site, deadline),
     /** What an agent on this node is retrying. */
@@ -107,11 +92,10 @@ export async function statusFacts({ withBoots = false } = {}) {
     isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
-      return directory
-        ? lastBackupFile(directory)
-            .read(Deadline.in(backupRecordMs))
-            .catch(() => undefined)
-        : undefined;
+      if (!directory) return undefined;
+      return lastBackupFile(directory)
+        .read(Deadline.in(backupRecordMs))
+        .catch(() => undefined);
     }),
     log,
     stuckBoots: fact(async () => {

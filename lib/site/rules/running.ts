@@ -25,10 +25,8 @@ export const runningChecks: readonly Check[] = [
         'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
       );
     const missing = situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
-    const cleanup = cleanupWithStorage(cluster.cib, [
-      ...missing,
-      ...groupFailures(cluster).failed.map(({ resource }) => resource),
-    ]);
+    const failed = groupFailures(cluster).failed.map(({ resource }) => resource);
+    const cleanup = cleanupWithStorage(cluster.cib, [...missing, ...failed]);
     return problem(
       places.join(', '),
       remedy`the management node is incomplete: crm_mon -1rf says why; ${cleanup} tries again`,
@@ -45,10 +43,8 @@ export const runningChecks: readonly Check[] = [
         .filter(({ resource, node }) => !failed.some((one) => one.resource === resource && one.node === node))
         .map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
     ];
-    const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupWithStorage(
-      cluster.cib,
-      [...failed, ...counts].map(({ resource }) => resource),
-    )}`;
+    const ids = [...failed, ...counts].map(({ resource }) => resource);
+    const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupWithStorage(cluster.cib, ids)}`;
     return warning(evidence.join('; '), advice);
   }),
   check('group-degraded', 'no resource reports that it is degraded', (facts) => {

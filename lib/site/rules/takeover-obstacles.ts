@@ -28,10 +28,8 @@ export interface Obstacle extends Finding {
  * and the drill all go by this, and only filter it.
  */
 export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: string): Obstacle[] {
-  const state = nodeFinding(
-    node,
-    cluster.situation.nodes.find(({ name }) => name === node),
-  );
+  const status = cluster.situation.nodes.find(({ name }) => name === node);
+  const state = nodeFinding(node, status);
   const notSetUp = notSetUpFinding(cluster.cib, node);
   const general = [
     ...reportedBy('cluster-in-charge', groupObstacles(cluster)),
