@@ -43,8 +43,6 @@ const pair = runningCluster();
 async function obstacles(text: string, node = 'mn2', move?: Move) {
   writeFileSync(cibFile, text);
   const deadline = Deadline.in(600_000);
-  // The search for causes has 15 s, in which a busy machine does not find several of them.
-  deadline.within = () => deadline;
   const [cib, situation] = await Promise.all([queryCib({ cibFile }), clusterSituation({ cibFile })]);
   const cluster = { cib, situation, node: 'mn1', clusterNodes: clusterNodes(cib), replications: [] };
   const forecast = await (move
