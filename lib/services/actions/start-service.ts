@@ -50,7 +50,7 @@ export async function startService(
       },
     );
   };
-  const nothingToDo = await runWithRetries(`start ${service.name}`, work, context);
+  const nothingToDo = await runWithRetries('start', service.name, work, context);
   if (nothingToDo === undefined) return withRunningUnits(service);
   context.log.info(`${service.name} is not started: ${nothingToDo}`);
   return undefined;

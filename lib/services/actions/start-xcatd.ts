@@ -33,10 +33,8 @@ export async function startXcatd(
   context: ServiceContext,
   events: StartEvents,
 ): Promise<{ readonly site: SiteTable; readonly databaseHost: string | undefined }> {
-  // Each further try would take another `stall_timeout`, while the other node may do better.
-  const isFutile = async (error: unknown) => error instanceof Failure && error.id === 'xcatd-hung';
   const work = () => tryStart(saved, context, events);
-  const [inUse, site] = await runWithRetries('start xcatd', work, { ...context, isFutile });
+  const [inUse, site] = await runWithRetries('start', 'xcatd', work, context);
   const databaseHost = await hostInCfgloc(context.deadline);
   const problem = inUse && databaseProblem(inUse, { database, databaseHost });
   if (!problem) return { site, databaseHost };

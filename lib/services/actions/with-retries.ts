@@ -1,6 +1,7 @@
 import { withFields } from '../../host/files/json';
 import { identify, type ProcessIdentity, stillRuns } from '../../host/programs/processes';
 import { forget, recall, remember } from '../../host/run-state';
+import { hasStalled } from '../../host/standstill';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -30,10 +31,12 @@ export function serviceContext(options: ServiceOptions, { deadline, log }: Actio
  * [Passed] or [Failed]. Returns what the work returns. @throws what the last try threw.
  */
 export async function runWithRetries<T>(
-  what: string,
+  verb: 'start' | 'stop',
+  service: string,
   work: (deadline: Deadline) => Promise<T>,
   { deadline, log, retries, retryDelayMs, onRetry, isFutile }: ServiceContext,
 ): Promise<T> {
+  const what = `${verb} ${service}`;
   for (let attempt = 1; ; attempt++) {
     try {
       const result = await work(deadline);
@@ -41,7 +44,9 @@ export async function runWithRetries<T>(
       if (attempt > 1) recordRetry(undefined);
       return result;
     } catch (error) {
-      if ((await isFutile?.(error)) || attempt >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
+      // After a standstill each further try would take another `stall_timeout`, while the other node may do better.
+      const isHopeless = (await isFutile?.(error)) || hasStalled(service);
+      if (isHopeless || attempt >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
         log.error(`${what} [Failed]: ${messageOf(error)}`);
         if (attempt > 1) recordRetry(undefined);
         throw error;

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
+import { endStandstill, noteStandstill } from '../../../lib/host/standstill';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { retryUnderWay, runWithRetries } from '../../../lib/services/actions/with-retries';
 import { catalogue, serviceNames } from '../../../lib/services/catalogue';
@@ -22,7 +23,7 @@ test('a start succeeds if the service comes up at the third attempt', async (t) 
     if (++tries < 3) throw new Error('not yet');
     t.equal(retryUnderWay(), 'start named: try 2 of 5 failed: not yet', 'the retry is visible to status');
   };
-  await runWithRetries('start named', work, retryContext);
+  await runWithRetries('start', 'named', work, retryContext);
   t.strictSame(retryContext.log.lines, [
     'warning: start named: try 1 of 5 failed: not yet',
     'warning: start named: try 2 of 5 failed: not yet',
@@ -39,10 +40,22 @@ test("after the last attempt, a start fails with that attempt's error", async (t
       throw new Error(`broken ${++tries}`);
     };
     const expected = Math.max(1, retries);
-    await t.rejects(runWithRetries('start named', work, retryContext), { message: `broken ${expected}` });
+    await t.rejects(runWithRetries('start', 'named', work, retryContext), { message: `broken ${expected}` });
     t.equal(retryContext.log.lines.at(-1), `error: start named [Failed]: broken ${expected}`);
     t.equal(tries, expected);
   }
+});
+
+test('a service that has stood still for stall_timeout is not tried again', async (t) => {
+  t.teardown(() => endStandstill('named'));
+  let tries = 0;
+  const work = async () => {
+    noteStandstill('named', '', ++tries * 70);
+    if (tries === 1) endStandstill('named');
+    throw new Error('silent');
+  };
+  await t.rejects(runWithRetries('start', 'named', work, context()));
+  t.equal(tries, 2, 'the first standstill was shorter');
 });
 
 test('no retry is attempted if the deadline leaves no time for it', async (t) => {
@@ -53,7 +66,7 @@ test('no retry is attempted if the deadline leaves no time for it', async (t) =>
     tries++;
     throw new Error('broken');
   };
-  await t.rejects(runWithRetries('start named', work, retryContext));
+  await t.rejects(runWithRetries('start', 'named', work, retryContext));
   t.equal(tries, 1);
   t.equal(clock.now(), 0, 'the retry delay is skipped');
 });
