@@ -4,34 +4,8 @@ import { shellWord } from '../host/programs/shell-word';
 /** The two shells that administrators use to manage a cluster. */
 export type ClusterShell = 'crm' | 'pcs';
 
-/** The arguments of each action. A plain string is the id of a resource, node or constraint, or several separated by blanks. */
-interface Arguments {
-  status: true;
-  cleanup: string;
-  clear: string;
-  move: string;
-  start: string;
-  stop: string;
-  restart: string;
-  manage: string;
-  endMaintenance: string;
-  /** In an editor, so that a secret is on no command line. pcs can only open all resources. */
-  edit: string;
-  /** Without a value the parameter is deleted. */
-  setParameter: { resource: string; name: string; value?: string };
-  setProperty: { name: string; value: string };
-  ban: { resource: string; node: string };
-  deleteConstraint: string;
-  removeFromGroup: { group: string; resource: string };
-  unstandby: string;
-  endNodeMaintenance: string;
-  /** `any`: the administrator chooses the agent. A specific device is created disabled. */
-  createDevice: 'any' | { id: string; agent: string; parameters: string };
-  enableDevice: string;
-  /** The devices of each level, by node. */
-  setLevels: readonly { node: string; levels: readonly (readonly string[])[] }[];
-  enableSbd: true;
-}
+/** The argument of each action. */
+type Arguments = { [Name in keyof typeof commands]: Parameters<(typeof commands)[Name]>[0] };
 
 /** Something that an administrator tells the cluster to do, such as `{ cleanup: 'g-xcat' }`. */
 export type Action = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof Arguments];
@@ -46,51 +20,57 @@ export interface Command {
 
 type Part = Action | Command | string;
 
-const commands: {
-  [Name in keyof Arguments]: (given: Arguments[Name]) => [crm: string, pcs: string | readonly string[]];
-} = {
-  status: () => ['status', 'status'],
-  cleanup: (id) => [`resource cleanup ${id}`, `resource cleanup ${id}`],
-  clear: (id) => [`resource clear ${id}`, `resource clear ${id}`],
-  move: (id) => [`resource move ${id} force`, `resource move ${id}`],
-  start: (id) => [`resource start ${id}`, `resource enable ${id}`],
-  stop: (id) => [`resource stop ${id}`, `resource disable ${id}`],
-  restart: (id) => [`resource restart ${id}`, `resource restart ${id}`],
-  manage: (id) => [`resource manage ${id}`, `resource manage ${id}`],
-  endMaintenance: (id) => [`resource maintenance ${id} off`, `resource meta ${id} maintenance=false`],
-  edit: (id) => [`configure edit ${id}`, 'cluster edit scope=resources'],
-  setParameter: ({ resource, name, value }) => [
+/** The words of each action for crm and for pcs. A string is the id of a resource, node or constraint, or several separated by blanks. */
+const commands = {
+  status: (_: true) => ['status', 'status'],
+  cleanup: (id: string) => [`resource cleanup ${id}`, `resource cleanup ${id}`],
+  clear: (id: string) => [`resource clear ${id}`, `resource clear ${id}`],
+  move: (id: string) => [`resource move ${id} force`, `resource move ${id}`],
+  start: (id: string) => [`resource start ${id}`, `resource enable ${id}`],
+  stop: (id: string) => [`resource stop ${id}`, `resource disable ${id}`],
+  restart: (id: string) => [`resource restart ${id}`, `resource restart ${id}`],
+  manage: (id: string) => [`resource manage ${id}`, `resource manage ${id}`],
+  endMaintenance: (id: string) => [`resource maintenance ${id} off`, `resource meta ${id} maintenance=false`],
+  /** In an editor, so that a secret is on no command line. pcs can only open all resources. */
+  edit: (id: string) => [`configure edit ${id}`, 'cluster edit scope=resources'],
+  /** Without a value the parameter is deleted. */
+  setParameter: ({ resource, name, value }: { resource: string; name: string; value?: string }) => [
     `resource param ${resource} ${value === undefined ? `delete ${name}` : `set ${name} ${value}`}`,
     `resource update ${resource} ${name}=${value ?? ''}`,
   ],
-  setProperty: ({ name, value }) => [`configure property ${name}=${value}`, `property set ${name}=${value}`],
-  ban: ({ resource, node }) => [
+  setProperty: ({ name, value }: { name: string; value: string }) => [
+    `configure property ${name}=${value}`,
+    `property set ${name}=${value}`,
+  ],
+  ban: ({ resource, node }: { resource: string; node: string }) => [
     `configure location l-${resource} ${resource} -inf: ${node}`,
     `constraint location ${resource} avoids ${node}`,
   ],
-  deleteConstraint: (id) => [`configure delete ${id}`, `constraint delete ${id}`],
-  removeFromGroup: ({ group, resource }) => [
+  deleteConstraint: (id: string) => [`configure delete ${id}`, `constraint delete ${id}`],
+  removeFromGroup: ({ group, resource }: { group: string; resource: string }) => [
     `configure modgroup ${group} remove ${resource}`,
     `resource group remove ${group} ${resource}`,
   ],
-  unstandby: (node) => [`node online ${node}`, `node unstandby ${node}`],
-  endNodeMaintenance: (node) => [`node ready ${node}`, `node unmaintenance ${node}`],
-  createDevice: (device) =>
+  unstandby: (node: string) => [`node online ${node}`, `node unstandby ${node}`],
+  endNodeMaintenance: (node: string) => [`node ready ${node}`, `node unmaintenance ${node}`],
+  /** `any`: the administrator chooses the agent. A specific device is created disabled. */
+  createDevice: (device: 'any' | { id: string; agent: string; parameters: string }) =>
     device === 'any'
       ? ['configure primitive … stonith:…', 'stonith create …']
       : [
           `configure primitive ${device.id} stonith:${device.agent} params ${device.parameters} meta target-role=Stopped`,
           `stonith create ${device.id} ${device.agent} ${device.parameters} --disabled`,
         ],
-  enableDevice: (id) => [`resource start ${id}`, `stonith enable ${id}`],
-  setLevels: (topology) => [
+  enableDevice: (id: string) => [`resource start ${id}`, `stonith enable ${id}`],
+  /** The devices of each level, by node. */
+  setLevels: (topology: readonly { node: string; levels: readonly (readonly string[])[] }[]) => [
     `configure fencing_topology ${topology.map(({ node, levels }) => `${node}: ${levels.join(' ')}`).join(' ')}`,
     topology.flatMap(({ node, levels }) =>
       levels.map((ids, at) => `stonith level add ${at + 1} ${node} ${ids.join(' ')}`),
     ),
   ],
-  enableSbd: () => ['cluster init sbd', 'stonith sbd enable'],
-};
+  enableSbd: (_: true) => ['cluster init sbd', 'stonith sbd enable'],
+} satisfies Record<string, (given: never) => [crm: string, pcs: string | readonly string[]]>;
 
 /** Builds a remedy from a template, and keeps its actions as data: remedy`fix the cause, then ${{ cleanup: id }}`. */
 export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[]): Remedy {

@@ -1,43 +1,26 @@
 import { Failure } from '../../ocf/failure';
+import type { quoting } from './quoting';
 
 // A site's copy of the templates may be older than parts of the configuration. Without those parts nothing would run DNS or DHCP, so they
 // are taken from xcatha's own template.
 
-/**
- * For each block added since the first templates: its opening tag, and the line before which it is inserted. A block that occurs twice has
- * two such lines.
- */
-type Additions = readonly (readonly [tag: string, ...before: string[]])[];
+/** For each format, the line before which a block is inserted. A block that occurs twice has two such lines. */
+type Places = { readonly [format in keyof typeof quoting]?: readonly string[] };
 
 const locations = '{{#each locations}}';
+const members = '{{#each members}}';
+const pings = '{{#each pings}}';
 
-const additions = {
-  crm: [
-    ['{{#each network}}', locations],
-    ['{{#each addresses}}', locations],
-    ['{{#each databaseOrders}}', locations],
-    ['{{#if levels}}', locations],
-    ['{{#each units}}', locations],
-    ['{{#each drbds}}', '{{#each filesystems}}'],
-  ],
-  pcs: [
-    ['{{#each network}}', '{{#each members}}', '{{#each pings}}'],
-    ['{{#each addresses}}', '{{#each members}}', '{{#each pings}}'],
-    ['{{#each databaseOrders}}', '{{#each pings}}'],
-    ['{{#if levels}}', '{{#each members}}'],
-    ['{{#each secrets}}', '{{#each members}}'],
-    ['{{#each units}}', '{{#each pings}}'],
-    ['{{#each drbds}}', '{{#each pings}}'],
-  ],
-  cib: [
-    ['{{#each network}}', '</resources>', '</constraints>'],
-    ['{{#each addresses}}', '</resources>', '</constraints>'],
-    ['{{#each databaseOrders}}', '</constraints>'],
-    ['{{#if levels}}', '</configuration>'],
-    ['{{#each units}}', '</resources>', '</constraints>'],
-    ['{{#each drbds}}', '{{#each pings}}'],
-  ],
-} as const satisfies Readonly<Record<string, Additions>>;
+/** The blocks added since the first templates, by their opening tags. */
+const additions: Readonly<Record<string, Places>> = {
+  '{{#each network}}': { crm: [locations], pcs: [members, pings], cib: ['</resources>', '</constraints>'] },
+  '{{#each addresses}}': { crm: [locations], pcs: [members, pings], cib: ['</resources>', '</constraints>'] },
+  '{{#each databaseOrders}}': { crm: [locations], pcs: [pings], cib: ['</constraints>'] },
+  '{{#if levels}}': { crm: [locations], pcs: [members], cib: ['</configuration>'] },
+  '{{#each secrets}}': { pcs: [members] },
+  '{{#each units}}': { crm: [locations], pcs: [pings], cib: ['</resources>', '</constraints>'] },
+  '{{#each drbds}}': { crm: ['{{#each filesystems}}'], pcs: [pings], cib: [pings] },
+};
 
 /**
  * Returns a site's template with its missing blocks copied from `current`, except those that are `unneeded`. `file` is for messages.
@@ -46,15 +29,15 @@ const additions = {
 export function upgradeTemplate(
   text: string,
   current: () => string,
-  format: keyof typeof additions,
+  format: keyof Places,
   file: string,
   unneeded: readonly string[] = [],
 ): string {
   if (!uses(text, 'members')) return text;
   const lines = withDeviceMeta(text, current).split('\n');
-  for (const [tag, ...places] of additions[format]) {
+  for (const [tag, { [format]: places }] of Object.entries(additions)) {
     const list = tag.replace(/^\S+ |\}\}$/g, '');
-    if (uses(text, list) || unneeded.includes(list)) continue;
+    if (!places || uses(text, list) || unneeded.includes(list)) continue;
     blocksOf(current(), tag).forEach((block, nth) => {
       const at = lines.findIndex((line) => line.trim() === places[nth]);
       const advice = 'copy it from the template shipped with xcatha';
