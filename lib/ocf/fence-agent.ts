@@ -1,15 +1,11 @@
+import type { AgentDefinition } from './agent';
 import { messageOf } from './failure';
 import { type Log, openLog } from './log';
 import { type Parameter, type ParameterTable, type ParameterValues, parseParameters } from './parameters';
 import { xmlAttribute, xmlContent } from './xml';
 
 /** The description of a fence agent, from which its meta-data and manual page are generated. */
-export interface FenceAgentDefinition<T extends ParameterTable = ParameterTable> {
-  readonly name: string;
-  readonly shortdesc: string;
-  readonly longdesc: string;
-  readonly parameters: T;
-}
+export type FenceAgentDefinition<T extends ParameterTable = ParameterTable> = Omit<AgentDefinition<T>, 'actions'>;
 
 /** A fence agent that fences no node itself: it decides whether the next device of its fencing level may. */
 export interface FenceAgent<T extends ParameterTable = ParameterTable> {

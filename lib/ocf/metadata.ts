@@ -1,6 +1,6 @@
 import type { AdvertisedAction, AgentDefinition } from './agent';
-import type { Parameter, ParameterType } from './parameters';
-import { xmlAttribute, xmlContent } from './xml';
+import type { Parameter } from './parameters';
+import { xmlAttributes, xmlContent } from './xml';
 
 /**
  * ocf-tester 4.12 validates against the OCF 1.0 DTD, which knows neither `unique-group` nor `reloadable` nor the action
@@ -13,15 +13,6 @@ const doctype = `<!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd" [
 <!ATTLIST action name CDATA #REQUIRED>
 ]>`;
 
-/** OCF 1.1 content types; a duration and a list are strings to the cluster. */
-const contentType: Record<ParameterType, string> = {
-  string: 'string',
-  boolean: 'boolean',
-  integer: 'integer',
-  duration: 'string',
-  list: 'string',
-};
-
 /**
  * Returns the meta-data document of an agent (OCF RA API 1.1, "Metadata"), with `release` as its version attribute. Pacemaker requests it
  * before each start, even during a takeover, so it is built without loading an XML library.
@@ -30,7 +21,7 @@ export function metadataDocument(definition: AgentDefinition, release: string): 
   const { name, parameters, actions } = definition;
   return `<?xml version="1.0"?>
 ${doctype}
-<resource-agent${attributes({ name, version: release })}>
+<resource-agent${xmlAttributes({ name, version: release })}>
   <version>1.1</version>
   ${descriptionElement('longdesc', definition.longdesc)}
   ${descriptionElement('shortdesc', definition.shortdesc)}
@@ -50,28 +41,22 @@ function descriptionElement(element: string, text: string): string {
 
 function parameterElement([name, parameter]: [string, Parameter]): string {
   const { required, uniqueGroup, reloadable, longdesc, shortdesc, type, default: value } = parameter;
+  // OCF 1.1 has no content type for these two.
+  const contentType = type === 'duration' || type === 'list' ? 'string' : type;
   const flags = {
     name,
     required: required ? '1' : '0',
     ...(uniqueGroup ? { unique: '1', 'unique-group': uniqueGroup } : {}),
     ...(reloadable ? { reloadable: '1' } : {}),
   };
-  return `    <parameter${attributes(flags)}>
+  return `    <parameter${xmlAttributes(flags)}>
       ${descriptionElement('longdesc', longdesc)}
       ${descriptionElement('shortdesc', shortdesc)}
-      <content${attributes({ type: contentType[type], default: value })}/>
+      <content${xmlAttributes({ type: contentType, default: value })}/>
     </parameter>`;
 }
 
 function actionElement({ name, timeout, interval, depth }: AdvertisedAction): string {
   const every = interval === undefined ? undefined : `${interval}s`;
-  return `    <action${attributes({ name, timeout: `${timeout}s`, interval: every, depth: depth?.toString() })}/>`;
-}
-
-/** Formats the defined values as XML attributes, each with a leading space. */
-function attributes(values: Readonly<Record<string, string | undefined>>): string {
-  const given = Object.entries(values).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, value] as const],
-  );
-  return given.map(([name, value]) => ` ${name}="${xmlAttribute(value)}"`).join('');
+  return `    <action${xmlAttributes({ name, timeout: `${timeout}s`, interval: every, depth: depth?.toString() })}/>`;
 }

@@ -1,15 +1,19 @@
 import { durationMs } from './duration';
 import { Failure } from './failure';
 
-/**
- * A `duration` (`30s`, `200ms`, `2m`; a bare number is seconds) is parsed to milliseconds, and a `list` (separated by commas or spaces) to
- * an array.
- */
-export type ParameterType = 'string' | 'boolean' | 'integer' | 'duration' | 'list';
+/** How each type is parsed, and what a text must be. A parser returns undefined for an invalid text. */
+const types = {
+  string: { parse: (text: string) => text, expected: 'a string' },
+  boolean: { parse: parseBoolean, expected: 'true or false' },
+  integer: { parse: parseInteger, expected: 'a whole number, 0 or more' },
+  /** In milliseconds. A bare number is seconds. */
+  duration: { parse: durationMs, expected: 'a time such as 30s, 200ms or 2m' },
+  list: { parse: (text: string): readonly string[] => wordsOf(text), expected: 'a list separated by commas or blanks' },
+};
 
 /** A row of an agent's parameter table, which is the only definition of that parameter. */
 export interface Parameter {
-  readonly type: ParameterType;
+  readonly type: keyof typeof types;
   readonly shortdesc: string;
   readonly longdesc: string;
   readonly required?: boolean;
@@ -27,15 +31,8 @@ export interface Parameter {
 
 export type ParameterTable = Readonly<Record<string, Parameter>>;
 
-interface TypeOf {
-  string: string;
-  boolean: boolean;
-  integer: number;
-  duration: number;
-  list: readonly string[];
-}
-
-type ValueOf<P extends Parameter> = P extends { oneOf: readonly (infer V)[] } ? V : TypeOf[P['type']];
+type TypeOf<P extends Parameter> = NonNullable<ReturnType<(typeof types)[P['type']]['parse']>>;
+type ValueOf<P extends Parameter> = P extends { oneOf: readonly (infer V)[] } ? V : TypeOf<P>;
 
 /** The values an agent works with: typed by the table, undefined only where a row has neither a default nor `required`. */
 export type ParameterValues<T extends ParameterTable> = {
@@ -102,7 +99,7 @@ function valuesOf(table: ParameterTable, texts: ParameterTexts): Record<string, 
   const values: Record<string, unknown> = {};
   for (const [name, parameter] of Object.entries(table)) {
     const text = texts[name] ?? parameter.default;
-    if (text !== undefined) values[name] = parseValue(parameter.type, text);
+    if (text !== undefined) values[name] = types[parameter.type].parse(text);
   }
   return values;
 }
@@ -110,18 +107,11 @@ function valuesOf(table: ParameterTable, texts: ParameterTexts): Record<string, 
 /** Returns the problem with one parameter's value, or undefined. Does not examine the system. */
 export function parameterProblem(parameter: Parameter, text: string): string | undefined {
   if (/[\0\n\r]/.test(text)) return 'must be one line';
-  if (parseValue(parameter.type, text) === undefined) return expectation[parameter.type];
+  const { parse, expected } = types[parameter.type];
+  if (parse(text) === undefined) return `must be ${expected}`;
   if (parameter.oneOf && !parameter.oneOf.includes(text)) return `must be one of ${parameter.oneOf.join(', ')}`;
   return parameter.check?.(text);
 }
-
-const expectation: Record<ParameterType, string> = {
-  string: 'must be a string',
-  boolean: 'must be true or false',
-  integer: 'must be a whole number, 0 or more',
-  duration: 'must be a time such as 30s, 200ms or 2m',
-  list: 'must be a list separated by commas or blanks',
-};
 
 /** Parses a boolean as resource agents do: yes, true, 1, ja, on and their opposites, ignoring case. */
 export function parseBoolean(text: string): boolean | undefined {
@@ -130,19 +120,8 @@ export function parseBoolean(text: string): boolean | undefined {
   return undefined;
 }
 
-function parseValue(type: ParameterType, text: string): unknown {
-  switch (type) {
-    case 'string':
-      return text;
-    case 'boolean':
-      return parseBoolean(text);
-    case 'integer':
-      return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
-    case 'duration':
-      return durationMs(text);
-    case 'list':
-      return wordsOf(text);
-  }
+function parseInteger(text: string): number | undefined {
+  return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
 /** Splits a list at whitespace and commas. */

@@ -7,3 +7,10 @@ export function xmlContent(text: string): string {
 export function xmlAttribute(value: string): string {
   return value.replace(/[&<>"'\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
+
+/** Formats the defined values as attributes, each with a leading space. */
+export function xmlAttributes(values: Readonly<Record<string, string | undefined>>): string {
+  return Object.entries(values)
+    .map(([name, value]) => (value === undefined ? '' : ` ${name}="${xmlAttribute(value)}"`))
+    .join('');
+}

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { failureText, run } from '../host/programs/run';
 import { withPrivateDirectory } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
-import { xmlAttribute } from '../ocf/xml';
+import { xmlAttributes } from '../ocf/xml';
 import { type Cib, descendants, parseCib, parseXml, type XmlElement } from './cib';
 import { type ResourceStatus, resourcesIn } from './crm-mon';
 
@@ -80,16 +80,11 @@ function placement(resources: readonly ResourceStatus[]): string {
 }
 
 function scenarioText({ configuration }: Cib, { added = [], removed = [] }: Scenario): string {
-  const locations = added.map((location, at) => tag('rsc_location', { id: `${addedPrefix}${at}`, ...location }, ''));
-  const write = (element: XmlElement): string => {
-    const children = element.children.filter((child) => !removed.includes(child)).map(write);
-    const more = element.name === 'constraints' ? locations : [];
-    return tag(element.name, element.attributes, [...children, ...more].join(''));
+  const locations = added.map((one, at) => `<rsc_location${xmlAttributes({ id: `${addedPrefix}${at}`, ...one })}/>`);
+  const write = ({ name, attributes, children }: XmlElement): string => {
+    const kept = children.filter((child) => !removed.includes(child)).map(write);
+    const more = name === 'constraints' ? locations : [];
+    return `<${name}${xmlAttributes(attributes)}>${[...kept, ...more].join('')}</${name}>`;
   };
   return write(configuration.parent ?? configuration);
-}
-
-function tag(name: string, attributes: XmlElement['attributes'], content: string): string {
-  const pairs = Object.entries(attributes).map(([key, value]) => ` ${key}="${xmlAttribute(value)}"`);
-  return `<${name}${pairs.join('')}>${content}</${name}>`;
 }
