@@ -6,6 +6,7 @@ import { failureText } from '../../host/programs/run';
 import { Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
 import { type ClusterAccess, runTool, runToolOk } from '../../pacemaker/access';
+import type { Cib, XmlElement } from '../../pacemaker/cib';
 
 /** Where the CIB is backed up before each change. */
 export const backupDirectory = '/var/lib/xcatha';
@@ -48,9 +49,33 @@ export async function draftPatch(
   }
 }
 
+/**
+ * Lets `work` change a copy of the CIB, and applies the difference in one atomic step. Returns the path of the CIB backup, or undefined if
+ * nothing changed. @throws Failure `cluster-refused`, or as `work` does.
+ */
+export async function changeCib(
+  { text }: Cib,
+  access: ClusterAccess,
+  work: (draft: Draft) => Promise<void>,
+  backups: string = backupDirectory,
+): Promise<string | undefined> {
+  const patch = await draftPatch(text, access, work);
+  if (patch === '') return undefined;
+  const backup = backUpCib(text, backups);
+  await applyPatch(patch, access);
+  return backup;
+}
+
 /** Merges XML into the element of the draft that has its id. @throws Failure `cluster-refused`. */
 export async function merge(draft: Draft, xml: string): Promise<void> {
   await runToolOk('cibadmin', ['--modify', '--xml-pipe'], draft.access, { input: xml });
+}
+
+/** Deletes elements by their ids, in this order. @throws Failure `cluster-refused`. */
+export async function deleteElements(elements: readonly XmlElement[], access: ClusterAccess): Promise<void> {
+  for (const { name, attributes } of elements) {
+    await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], access);
+  }
 }
 
 /** Matches crm_verify's output when it found only warnings, as worded by Pacemaker 2.0, 2.1, 3.0.0 and 3.0.2. */

@@ -16,15 +16,10 @@ export function waitsForFencing(cib: Cib): boolean {
  * Registers fencing devices before the group, in one atomic step, or turns fencing off if there are none. The arbiter and the levels are
  * registered later, with the group. Returns the path of the CIB backup. @throws Failure `cluster-refused`, `value-altered`.
  */
-export async function registerFencing(
-  fences: readonly FenceRequest[],
-  options: GroupOptions,
-  access: ClusterAccess = {},
-  backups: string = backupDirectory,
-): Promise<string> {
-  const cib = await queryCib(access);
+export async function registerFencing(fences: readonly FenceRequest[], options: GroupOptions): Promise<string> {
+  const cib = await queryCib();
   const model = buildModel(options, { fences });
-  const patch = await draftPatch(cib.text, access, async (draft) => {
+  const patch = await draftPatch(cib.text, {}, async (draft) => {
     if (fences.length === 0) {
       await runToolOk('crm_attribute', ['--name', 'stonith-enabled', '--update', 'false'], draft.access);
       return;
@@ -38,8 +33,8 @@ export async function registerFencing(
     }
     requireValues(fences, await queryCib(draft.access));
   });
-  const backup = backUpCib(cib.text, backups);
-  await applyPatch(patch, access);
+  const backup = backUpCib(cib.text, backupDirectory);
+  await applyPatch(patch, {});
   return backup;
 }
 

@@ -1,16 +1,15 @@
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
-import { type Cib, clusterNodes, fencingState, findConstraint } from '../../pacemaker/cib';
+import { type Cib, clusterNodes, fencingState } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import { fenceId } from '../../pacemaker/fencing/devices';
 import { deviceOf, type Fencing, readFencing } from '../../pacemaker/fencing/topology';
 import { plannedFencing } from '../configuration/arbiter';
 import type { FenceRequest } from '../configuration/fencing';
-import { locationPrefix } from '../configuration/model';
 import { fencingGap } from '../fencing/gaps';
 import { inspectDevice, inspectDevices } from '../fencing/traits';
 import { remedyText } from '../remedy';
-import { registeredParameters } from '../state/group';
+import { bannedNodes, registeredParameters } from '../state/group';
 
 /** The part of a registration that concerns fencing. */
 export interface FencingRequest {
@@ -22,23 +21,19 @@ export interface FencingRequest {
   readonly unlisted?: readonly string[] | undefined;
 }
 
-/** The cluster's fencing and the requested devices, each device with its traits. */
-export interface ExaminedFencing {
-  readonly existing: Fencing;
-  readonly fences: readonly FenceRequest[];
-}
-
-/** Reads the fence agents' meta-data, and verifies that each node can be fenced. @throws Failure `fence-unknown`, `no-fencing`. */
-export async function examineFencing(cib: Cib, request: FencingRequest): Promise<ExaminedFencing> {
+/**
+ * Returns the cluster's fencing and the requested devices, with the traits from their agents' meta-data. Verifies that each node can be
+ * fenced. @throws Failure `fence-unknown`, `no-fencing`.
+ */
+export async function examineFencing(cib: Cib, request: FencingRequest) {
   const existing = readFencing(cib, await inspectDevices(cib));
   const inspected = (request.fences ?? []).map((fence) =>
     deviceOf(existing, fenceId(fence.node)) ? fence : withTraits(fence),
   );
   const fences = await Promise.all(inspected);
   if (!request.noFencing) {
-    const isExempt = (node: string) =>
-      request.unlisted?.includes(node) || findConstraint(cib, `${locationPrefix}${node}`);
-    const nodes = request.nodes ?? clusterNodes(cib).filter((node) => !isExempt(node));
+    const exempt = [...(request.unlisted ?? []), ...bannedNodes(cib)];
+    const nodes = request.nodes ?? clusterNodes(cib).filter((node) => !exempt.includes(node));
     requireFencing(cib, plannedFencing(existing, fences), nodes, readLocalFile(corosyncConf) ?? '');
   }
   return { existing, fences };

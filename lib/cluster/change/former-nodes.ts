@@ -1,11 +1,11 @@
-import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
 import { fenceId, hostsOf, isSameNode } from '../../pacemaker/fencing/devices';
 import { deviceOf, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { groupId } from '../configuration/model';
 import { storageAndParents } from '../state/dependencies';
 import { relatedIds } from '../state/probes';
-import { applyPatch, backUpCib, backupDirectory, draftPatch } from './draft';
+import { changeCib, deleteElements } from './draft';
 import { namesAny } from './unregister';
 
 /**
@@ -36,19 +36,8 @@ export function objectsOfFormerNodes(cib: Cib, nodes: readonly string[]): XmlEle
  * Deletes those objects in one atomic step. Returns the path of the CIB backup, or undefined if there was nothing to delete. @throws
  * Failure `cluster-*`.
  */
-export async function deleteObjectsOfFormerNodes(
-  nodes: readonly string[],
-  access: ClusterAccess = {},
-): Promise<string | undefined> {
-  const cib = await queryCib(access);
+export async function deleteObjectsOfFormerNodes(nodes: readonly string[]): Promise<string | undefined> {
+  const cib = await queryCib();
   const objects = objectsOfFormerNodes(cib, nodes);
-  if (objects.length === 0) return undefined;
-  const patch = await draftPatch(cib.text, access, async (draft) => {
-    for (const { name, attributes } of objects) {
-      await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
-    }
-  });
-  const backup = backUpCib(cib.text, backupDirectory);
-  await applyPatch(patch, access);
-  return backup;
+  return objects.length === 0 ? undefined : changeCib(cib, {}, (draft) => deleteElements(objects, draft.access));
 }

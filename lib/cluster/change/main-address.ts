@@ -1,13 +1,13 @@
 import type { HeldAddress } from '../../host/network/addresses';
 import { xmlAttribute } from '../../ocf/xml';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
-import { constraints, findResource } from '../../pacemaker/cib';
+import { constraints, findResource, primitives } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { addressResourceId } from '../configuration/followers';
 import { groupId } from '../configuration/model';
 import { network, vip } from '../configuration/resources';
 import { registeredParameters } from '../state/group';
-import { applyPatch, backUpCib, backupDirectory, draftPatch, verifyDraft } from './draft';
+import { changeCib, deleteElements, verifyDraft } from './draft';
 
 /** The main virtual address and its name. */
 export interface MainAddress {
@@ -29,23 +29,18 @@ export async function setMainAddress(
   const cib = await queryCib(access);
   const id = addressResourceId(other.ip);
   const isWanted = isKept && other.ip !== main.ip;
-  const unwanted = [addressResourceId(main.ip), ...(isWanted ? [] : [id])];
+  const isUnwanted = (one: string | undefined) => one === addressResourceId(main.ip) || (one === id && !isWanted);
   const parameters = registeredParameters(cib)?.[vip.name] ?? {};
-  const patch = await draftPatch(cib.text, access, async (draft) => {
-    const cibadmin = (...words: string[]) => runToolOk('cibadmin', words, draft.access);
+  const outdated = [
+    ...constraints(cib).filter(({ attributes: { rsc, first, then } }) => [rsc, first, then].some(isUnwanted)),
+    ...primitives(cib).filter(({ attributes }) => isUnwanted(attributes.id)),
+  ];
+  await changeCib(cib, access, async (draft) => {
     const setParameter = (resource: string, name: keyof MainAddress) => {
       const words = ['--resource', resource, '--set-parameter', name, '--parameter-value', main[name]];
       return runToolOk('crm_resource', words, draft.access);
     };
-    for (const { name, attributes } of constraints(cib)) {
-      if (
-        unwanted.includes(attributes.rsc ?? '') ||
-        [attributes.first, attributes.then].some((one = '') => unwanted.includes(one))
-      )
-        await cibadmin('--delete', '--xml-text', `<${name} id="${attributes.id}"/>`);
-    }
-    for (const one of new Set(unwanted))
-      if (findResource(cib, one)) await cibadmin('--delete', '--xml-text', `<primitive id="${one}"/>`);
+    await deleteElements(outdated, draft.access);
     // Without the parameter hostname, the agent takes the name from /etc/hosts, which is corrected only afterwards.
     const isSame = parameters.ip === main.ip && (parameters.hostname ?? main.hostname) === main.hostname;
     for (const name of isSame ? [] : (['ip', 'hostname'] as const)) await setParameter(vip.name, name);
@@ -53,12 +48,9 @@ export async function setMainAddress(
     for (const device of readFencing(cib).devices)
       if (device.kind === 'arbiter' && device.params.ip === other.ip) await setParameter(device.id, 'ip');
     if (isWanted && !findResource(cib, id))
-      await cibadmin('--modify', '--allow-create', '--xml-text', besideXml(id, other));
+      await runToolOk('cibadmin', ['--modify', '--allow-create', '--xml-text', besideXml(id, other)], draft.access);
     await verifyDraft(draft);
   });
-  if (patch === '') return;
-  backUpCib(cib.text, backupDirectory);
-  await applyPatch(patch, access);
 }
 
 /**

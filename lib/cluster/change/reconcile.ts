@@ -65,17 +65,17 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   requireWholeGroup(model, cib, group);
   if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
   const meta = group ? mergeSettings(model.meta, group, 'meta_attributes', model.id, notes) : model.meta;
-  const resources = model.resources.map((resource) =>
-    reconcileResource(resource, findResource(cib, resource.id), notes),
-  );
   const merge = (wanted: Companion): Companion => mergeRegistration(wanted, cib, notes);
-  const network = merge(withInheritedSettings(model.network, meta, cib));
-  const further = model.further.map(merge);
-  const filesystem = model.filesystem && merge(withInitialMeta(model.filesystem, cib));
-  mergeConstraint(model.order, orderText, cib, notes);
-  mergeConstraint(model.colocation, colocationText, cib, notes);
+  const parts = {
+    resources: model.resources.map((resource) => reconcileResource(resource, cib, notes)),
+    network: merge(withInheritedSettings(model.network, meta, cib)),
+    further: model.further.map(merge),
+    filesystem: model.filesystem && merge(withInitialMeta(model.filesystem, cib)),
+  };
+  mergeConstraint(model.order, cib, notes);
+  mergeConstraint(model.colocation, cib, notes);
   mergeLocations(model, cib, notes);
-  mergeConstraint(model.preference, preferenceText, cib, notes);
+  mergeConstraint(model.preference, cib, notes);
   const fences = model.fences.filter((fence) => isNewFence(fence, cib, notes));
   const arbiter = model.arbiter && mergeArbiter(model.arbiter, cib, notes);
   editFailureTimeouts(cib, notes);
@@ -86,18 +86,7 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   }
   const connectivity = model.connectivity && mergeRegistration(adaptPing(model.connectivity, cib), cib, notes);
   const properties = mergeProperties(model.properties, cib, notes);
-  const merged = {
-    ...model,
-    meta,
-    resources,
-    network,
-    further,
-    filesystem,
-    fences,
-    arbiter,
-    connectivity,
-    properties,
-  };
+  const merged = { ...model, ...parts, meta, fences, arbiter, connectivity, properties };
   const { formerTimeouts: _, ...differences } = notes;
   return { model: merged, isNew: group === undefined, ...differences };
 }
@@ -143,7 +132,8 @@ function idTaken(id: string, what: string): Failure {
   );
 }
 
-function reconcileResource(resource: Resource, live: XmlElement | undefined, notes: Notes): Resource {
+function reconcileResource(resource: Resource, cib: Cib, notes: Notes): Resource {
+  const live = findResource(cib, resource.id);
   if (!live) return resource;
   for (const pair of nvpairsOf(live, 'meta_attributes')) notes.kept.push(`${resource.id} ${pairText(pair)}`);
   return mergeResource(resource, live, notes);
@@ -166,14 +156,14 @@ function mergeRegistration<Wanted extends Registration>(wanted: Wanted, cib: Cib
   if (promotable && live?.parent !== outer) throw idTaken(live ? resource.id : promotable, 'another resource');
   if (!live) notes.changes.push(wanted.addition);
   const ofConstraints = live || wanted.listsConstraints ? notes : { ...notes, changes: [] };
-  for (const constraint of wanted.constraints) mergeConstraint(constraint, describerOf(constraint), cib, ofConstraints);
+  for (const constraint of wanted.constraints) mergeConstraint(constraint, cib, ofConstraints);
   if (!live || !outer) return wanted;
   const id = promotable ?? resource.id;
   const isRaised = turnsOn !== undefined && isFalse(valuesOf(outer, 'meta_attributes')[turnsOn]);
   if (isRaised) notes.changes.push(`set ${id} ${turnsOn}=true`);
   const meta = mergeSettings(wanted.meta, outer, 'meta_attributes', id, isRaised ? { ...notes, kept: [] } : notes);
   const settings = meta.settings.map((one) => (isRaised && one.name === turnsOn ? { ...one, value: 'true' } : one));
-  const merged = promotable ? reconcileResource(resource, live, notes) : mergeResource(resource, live, notes);
+  const merged = promotable ? reconcileResource(resource, cib, notes) : mergeResource(resource, live, notes);
   return { ...wanted, resource: merged, meta: { ...meta, settings } };
 }
 
@@ -227,15 +217,13 @@ function setParameters(resource: Resource, live: XmlElement, notes: Notes): Sett
 
 /** Matches an operation by its id, or else by name, depth and role, because the administrator may have changed its times and its id. */
 function mergeOperation(resource: string, wanted: Operation, live: readonly XmlElement[], notes: Notes): Operation {
-  const same =
-    live.find((op) => op.attributes.id === wanted.id) ??
-    live.find(
-      (op) =>
-        op.attributes.name === wanted.name &&
-        depthOf(op) === depthIn(wanted.attributes.settings) &&
-        isPromotedRole(op.attributes.role) === isPromotedRole(wanted.role),
-    );
-  const title = `${resource} ${wanted.name}${wanted.name === 'monitor' ? ` (depth ${depthIn(wanted.attributes.settings)})` : ''}`;
+  const depth = wanted.attributes.settings.find(({ name }) => name === 'OCF_CHECK_LEVEL')?.value ?? '0';
+  const isAlike = (op: XmlElement): boolean =>
+    op.attributes.name === wanted.name &&
+    (valuesOf(op, 'instance_attributes').OCF_CHECK_LEVEL ?? '0') === depth &&
+    isPromotedRole(op.attributes.role) === isPromotedRole(wanted.role);
+  const same = live.find((op) => op.attributes.id === wanted.id) ?? live.find(isAlike);
+  const title = `${resource} ${wanted.name}${wanted.name === 'monitor' ? ` (depth ${depth})` : ''}`;
   if (!same) {
     notes.changes.push(`add operation ${title} interval=${wanted.interval} timeout=${wanted.timeout}`);
     return wanted;
@@ -294,13 +282,10 @@ function mergeSettings(wanted: SettingSet, live: XmlElement, setName: string, ti
 function isNewFence({ device, node }: FenceDevice, cib: Cib, notes: Notes): boolean {
   const live = findResource(cib, device.id);
   if (live && live.attributes.class !== 'stonith') throw idTaken(device.id, `a ${live.name}`);
+  const target = node === everyNode ? 'every node' : node;
   if (live) notes.kept.push(`fencing device ${device.id}`);
-  else notes.changes.push(`add fencing device ${device.id} (${device.type}) for ${nodeText(node)}`);
+  else notes.changes.push(`add fencing device ${device.id} (${device.type}) for ${target}`);
   return !live;
-}
-
-function nodeText(node: string): string {
-  return node === everyNode ? 'every node' : node;
 }
 
 /**
@@ -339,14 +324,8 @@ function mergeArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: No
       notes.outdated.push(listed);
     }
   }
-  return {
-    devices: devices.map((device) => ({
-      ...device,
-      ...reconcileResource(device, findResource(cib, device.id), notes),
-    })),
-    levels: added,
-    guarded,
-  };
+  const merged = devices.map((device) => ({ ...device, ...reconcileResource(device, cib, notes) }));
+  return { devices: merged, levels: added, guarded };
 }
 
 const hostList = 'pcmk_host_list';
@@ -389,14 +368,6 @@ function setId(live: XmlElement, setName: string, ours: string): string {
   return unconditionalSets(live, setName)[0]?.attributes.id ?? ours;
 }
 
-function depthOf(op: XmlElement): string {
-  return valuesOf(op, 'instance_attributes').OCF_CHECK_LEVEL ?? '0';
-}
-
-function depthIn(settings: readonly Setting[]): string {
-  return settings.find((setting) => setting.name === 'OCF_CHECK_LEVEL')?.value ?? '0';
-}
-
 function pairText(pair: XmlElement): string {
   return `${pair.attributes.name}=${pair.attributes.value}`;
 }
@@ -404,13 +375,9 @@ function pairText(pair: XmlElement): string {
 type Attributes = XmlElement['attributes'];
 
 /** Replaces one of our constraints if it differs from the wanted one. If none is wanted, an existing one is kept. */
-function mergeConstraint(
-  wanted: Constraint | undefined,
-  textOf: (attributes: Attributes, rule?: Attributes) => string,
-  cib: Cib,
-  notes: Notes,
-): void {
+function mergeConstraint(wanted: Constraint | undefined, cib: Cib, notes: Notes): void {
   if (!wanted) return;
+  const textOf = describerOf(wanted);
   const live = findConstraint(cib, wanted.id);
   const [text, before] = [textOf(wanted), live && textOf(live.attributes, childrenOf(live, 'rule')[0]?.attributes)];
   if (before === text) return;
@@ -431,14 +398,16 @@ function mergeLocations(model: ClusterModel, cib: Cib, notes: Notes): void {
     notes.changes.push(`remove ${locationText(live.attributes)}`);
     notes.outdated.push(live);
   }
-  for (const location of wanted) mergeConstraint(location, locationText, cib, notes);
+  for (const location of wanted) mergeConstraint(location, cib, notes);
 }
 
 // Descriptions of constraints, for both the model's and the CIB's.
 
 function describerOf(constraint: Constraint): typeof connectivityText {
   if ('first' in constraint) return orderText;
-  return 'with-rsc' in constraint ? colocationText : connectivityText;
+  if ('with-rsc' in constraint) return colocationText;
+  if ('score-attribute' in constraint) return connectivityText;
+  return 'resource-discovery' in constraint ? locationText : preferenceText;
 }
 
 function orderText(attributes: Attributes): string {

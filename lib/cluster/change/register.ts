@@ -10,28 +10,35 @@ import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { remedyText } from '../remedy';
 import { optInCluster, registeredParameters } from '../state/group';
 import { hasOldRoles, resolveStorage } from '../state/storage';
-import { applyPatch, backUpCib, backupDirectory, type Draft, draftPatch, merge, verifyDraft } from './draft';
+import {
+  applyPatch,
+  backUpCib,
+  backupDirectory,
+  type Draft,
+  deleteElements,
+  draftPatch,
+  merge,
+  verifyDraft,
+} from './draft';
 import { type Edits, editFailureTimeouts } from './fencing-changes';
-import { examineFencing } from './fencing-requirements';
+import { examineFencing, type FencingRequest } from './fencing-requirements';
 import { requireValues } from './read-back';
 import { type Reconciled, reconcile } from './reconcile';
 
 /** What is to be registered. */
-export interface RegistrationRequest extends Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing'> {
+export interface RegistrationRequest
+  extends FencingRequest,
+    Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing'> {
   readonly options: GroupOptions;
   /** Builds the resources that the features add to this cluster. */
   readonly further?: ((cib: Cib) => readonly Companion[]) | undefined;
   /** The resource that provides the shared directory: RESOURCE or RESOURCE:promoted. */
   readonly after?: string | undefined;
-  /** The nodes that are meant to run the group. Each must have fencing. */
-  readonly nodes?: readonly string[] | undefined;
   /**
-   * Those of them that are set up; default: all. The group is banned from all other nodes, including remote nodes. If both are unset, the
-   * bans are left unchanged.
+   * Those of `nodes` that are set up; default: all. The group is banned from all other nodes, including remote nodes, but not from
+   * `unlisted` ones. If both are unset, the bans are left unchanged.
    */
   readonly allowed?: readonly string[] | undefined;
-  /** Nodes that are about to be removed from the cluster, and need no ban. */
-  readonly unlisted?: readonly string[] | undefined;
   /** A site's own templates. */
   readonly templates?: string | undefined;
   /** The tool that creates a new group. Default: crm if installed, else pcs, else cibadmin. */
@@ -85,10 +92,8 @@ export async function planRegistration(
   const { allowed = request.nodes, unlisted = [] } = request;
   const notOn = allowed && allNodes(cib).filter((node) => ![...allowed, ...unlisted].includes(node));
   const further = request.further?.(cib) ?? [];
-  const carried = reconcile(
-    buildModel(request.options, { ...request, storage, further, notOn, existing, fences }),
-    cib,
-  );
+  const model = buildModel(request.options, { ...request, storage, further, notOn, existing, fences });
+  const carried = reconcile(model, cib);
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
   let shell: Shell = 'cibadmin';
@@ -125,16 +130,15 @@ export async function register(
   const plan = isCurrent ? drafted : await planRegistration(request, access);
   if (plan.patch === '') return { changed: false, plan };
   const backup = backUpCib(plan.before, backups);
-  const refusal = await applyPatch(plan.patch, access).then(
-    () => undefined,
-    (error: unknown) => error,
-  );
-  const left = (await planRegistration(request, access)).changes;
-  if (refusal !== undefined) {
+  const remaining = async () => (await planRegistration(request, access)).changes;
+  try {
+    await applyPatch(plan.patch, access);
+  } catch (refusal) {
     // The refusal is harmless if the other node has registered the group at the same moment.
-    if (left.length > 0) throw refusal;
+    if ((await remaining()).length > 0) throw refusal;
     return { changed: false, plan, backup };
   }
+  const left = await remaining();
   if (left.length > 0) {
     throw new Failure(
       'not-registered',
@@ -163,9 +167,7 @@ export function requireSymmetry(cib: Cib): void {
  */
 async function load(carried: Reconciled, shell: Shell, draft: Draft, templates: string | undefined): Promise<void> {
   // A merge would leave attributes of the old constraint on the new one, such as its role.
-  for (const { name, attributes } of carried.outdated) {
-    await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
-  }
+  await deleteElements(carried.outdated, draft.access);
   for (const xml of carried.merges) await merge(draft, xml);
   const format = shell === 'cibadmin' ? 'cib' : shell;
   const file = draft.writeFile(`group.${format}`, render(carried.model, format, templates));

@@ -27,8 +27,6 @@ export async function setStopped(resources: readonly string[], isStopped: boolea
 /** Lets those resources start that still exist. @throws Failure `cluster-*`. */
 export async function startAgain(resources: readonly string[]): Promise<void> {
   const { allResources } = await clusterSituation();
-  await setStopped(
-    resources.filter((id) => allResources.some((one) => one.id === id)),
-    false,
-  );
+  const existing = resources.filter((id) => allResources.some((one) => one.id === id));
+  await setStopped(existing, false);
 }

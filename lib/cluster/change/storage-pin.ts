@@ -5,6 +5,7 @@ import { groupId } from '../configuration/model';
 import { neededResources } from '../state/dependencies';
 import { clusterSituation } from '../state/situation';
 import { hasOldRoles, isPromotable, nodesRunning } from '../state/storage';
+import { deleteElements } from './draft';
 
 // The group's stickiness is what holds its storage on the active node. Once a removal has stopped the group, any preference, or just
 // balancing, would move the storage away from the copy. A location constraint keeps it there meanwhile, and still lets it fail over.
@@ -33,8 +34,6 @@ export async function pinStorage(node: string, access: ClusterAccess = {}): Prom
 
 /** Deletes the constraints of pinStorage for this node. Those of another node stay: it may still be copying. @throws Failure `cluster-*`. */
 export async function unpinStorage(node: string, access: ClusterAccess = {}): Promise<void> {
-  for (const { attributes } of constraints(await queryCib(access))) {
-    if (attributes.id?.startsWith(idPrefix) && attributes.node === node)
-      await runToolOk('cibadmin', ['--delete', '--xml-text', `<rsc_location id="${attributes.id}"/>`], access);
-  }
+  const isPin = ({ attributes }: XmlElement) => attributes.id?.startsWith(idPrefix) && attributes.node === node;
+  await deleteElements(constraints(await queryCib(access)).filter(isPin), access);
 }

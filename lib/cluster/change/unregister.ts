@@ -16,11 +16,10 @@ import { colocationId, groupId, locationPrefix, orderId, pingId, tuningPropertie
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { isArbitrated, isGenerated } from '../fencing/plan';
 import { remedyText } from '../remedy';
-import { followers } from '../state/followers';
-import { furtherPartIds } from '../state/group';
+import { followerIds, furtherPartIds } from '../state/followers';
 import { retiredSharesId } from '../state/retired';
 import { clusterSituation } from '../state/situation';
-import { applyPatch, backUpCib, backupDirectory, draftPatch, merge } from './draft';
+import { changeCib, type Draft, deleteElements, merge } from './draft';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
 
 export interface UnregistrationRequest {
@@ -32,7 +31,7 @@ export interface UnregistrationRequest {
 export interface UnregistrationResult {
   /** The ids of all that was removed: see ownedObjects. */
   readonly removed: readonly string[];
-  readonly backup?: string;
+  readonly backup?: string | undefined;
 }
 
 /**
@@ -52,14 +51,11 @@ export async function unregister(
   requireNoForeignResources(cib);
   const objects = ownedObjects(cib);
   if (objects.length === 0) return { removed: [] };
-  const patch = await draftPatch(cib.text, access, async (draft) => {
+  const remove = async (draft: Draft): Promise<void> => {
     for (const level of levelsWithoutArbiter(cib)) await merge(draft, levelXml(level));
-    for (const { name, attributes } of objects) {
-      await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
-    }
-  });
-  const backup = backUpCib(cib.text, request.backups ?? backupDirectory);
-  await applyPatch(patch, access);
+    await deleteElements(objects, draft.access);
+  };
+  const backup = await changeCib(cib, access, remove, request.backups);
   return { removed: objects.map((object) => object.attributes.id ?? ''), backup };
 }
 
@@ -69,7 +65,7 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   const beside = findResource(cib, network.name);
   const ping = pingResource(cib);
   const inside = ping ? [ping, ...descendants(ping, 'primitive')].flatMap(({ attributes }) => attributes.id ?? []) : [];
-  const following = followers(cib).map(({ id }) => id);
+  const following = followerIds(cib);
   const ids = new Set([groupId, ...following, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
   const about = constraints(cib).filter(
     (constraint) => isOurs(constraint.attributes.id ?? '') || namesAny(constraint, group ? ids : new Set(following)),

@@ -29,7 +29,7 @@ export function fencingGap(fencing: Fencing, node: string, corosync: string): Fe
   const devices = fencing.devices.filter((device) => whyUnusable(fencing, device, node) === undefined);
   const levels = levelsFor(fencing, node);
   // Without levels, Pacemaker uses any one device.
-  const ways = levels.length > 0 ? levels : devices.map(({ id }) => ({ index: undefined, devices: [id] }));
+  const ways = levels.length > 0 ? levels : devices.map(({ id }) => ({ devices: [id] }));
   const failures = ways.map((way) => whyFails(fencing, way, node));
   const working = ways.filter((_way, at) => failures[at] === undefined).flatMap((way) => way.devices);
   const used = devices.filter(({ id }) => working.includes(id));
@@ -82,11 +82,7 @@ function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): 
 }
 
 /** Why a level, or a device on its own, can never succeed. */
-function whyFails(
-  fencing: Fencing,
-  { index, devices }: { readonly index: Level['index'] | undefined; readonly devices: Level['devices'] },
-  node: string,
-): string | undefined {
+function whyFails(fencing: Fencing, { index, devices = [] }: Partial<Level>, node: string): string | undefined {
   const spent = spentArbiters(fencing, node).find(({ level }) => level.index === index);
   if (spent) return `level ${index} is never tried, since ${spent.arbiter} has run in an earlier level`;
   const action = devices.length === 1 && fencing.reboots ? 'reboot' : 'off';

@@ -6,21 +6,14 @@ import { isAddressId, type SiteUnit, unitPrefix } from '../configuration/followe
 import { groupId, provider } from '../configuration/model';
 import { vip } from '../configuration/resources';
 
-/** A registered resource that follows the management node, other than those that every pair has. */
-export interface Follower {
-  readonly id: string;
-  /** The management node is not active without it. */
-  readonly isPart: boolean;
-  /** A node on which it cannot run cannot take over. */
-  readonly critical: boolean;
+/** The registered resources that follow the management node, other than those that every pair has, in start order. */
+export function followerIds(cib: Cib): string[] {
+  return [...furtherPartIds(cib), ...registeredUnits(cib).map(({ id }) => id)];
 }
 
-/** In start order. */
-export function followers(cib: Cib): Follower[] {
-  return [
-    ...addressResources(cib).map(({ attributes: { id = '' } }) => ({ id, isPart: true, critical: true })),
-    ...registeredUnits(cib).map(({ id, critical }) => ({ id, isPart: false, critical })),
-  ];
+/** The followers without which the management node is not active. */
+export function furtherPartIds(cib: Cib): string[] {
+  return addressResources(cib).map(({ attributes: { id = '' } }) => id);
 }
 
 /** The resources of further virtual addresses: those of the set-up, and those that an administrator has added to the group. */

@@ -17,7 +17,7 @@ import { isBesideGroup } from '../configuration/followers';
 import { filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { type Remedy, remedy, remedyText } from '../remedy';
-import { followers } from './followers';
+import { furtherPartIds } from './followers';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {
@@ -43,11 +43,6 @@ export function waitsForLastNode(cib: Cib): boolean {
 
 /** The ids of the group and its resources. */
 const ownIds: readonly string[] = [groupId, ...resourceDefinitions.map(({ name }) => name)];
-
-/** The ids of the management node's further parts. */
-export function furtherPartIds(cib: Cib): string[] {
-  return followers(cib).flatMap(({ id, isPart }) => (isPart ? [id] : []));
-}
 
 /** The group and those of its resources that are stopped by target-role. */
 export function stoppedOnPurpose(cib: Cib): string[] {
@@ -114,18 +109,12 @@ function readConstraint(constraint: XmlElement): MoveConstraint {
   };
 }
 
-/** A constraint that permanently bans the group from a node. Move constraints do not count. */
-export interface LocationBan {
-  readonly id: string;
-  readonly node: string;
-}
-
-/** Returns all permanent bans of the given resources, by default of the group. */
-export function bans(cib: Cib, resources: readonly string[] = [groupId]): LocationBan[] {
+/** Returns all constraints that permanently ban the group from a node. Move constraints do not count. */
+export function bans(cib: Cib): { readonly id: string; readonly node: string }[] {
   const moves = moveElements(cib);
   return constraints(cib)
     .filter((constraint) => !moves.includes(constraint))
-    .filter(({ attributes: { rsc = '', score = '' } }) => resources.includes(rsc) && /^-inf(inity)?$/i.test(score))
+    .filter(({ attributes: { rsc, score = '' } }) => rsc === groupId && /^-inf(inity)?$/i.test(score))
     .flatMap(({ attributes: { id = '', node } }) => (node === undefined ? [] : [{ id, node }]));
 }
 

@@ -11,23 +11,7 @@ export interface Notice {
   readonly at: number;
   /** Whether `at` has sub-second precision, which libqb before 2.0 does not log. */
   readonly exact: boolean;
-  /**
-   * `joined`, `lost`: the node joined the cluster, or was lost. `unclean`: the scheduler decided to fence it. `fenced`: it was fenced.
-   * `leaving`: Pacemaker is shutting down cleanly there. `standby`: it was put in standby. `unreachable`: it cannot reach the network.
-   * `constraint`: a move set a constraint. `began`: Pacemaker started on the node that writes the log.
-   * `registered`: the group was added to the configuration.
-   */
-  readonly what:
-    | 'began'
-    | 'joined'
-    | 'lost'
-    | 'unclean'
-    | 'fenced'
-    | 'leaving'
-    | 'standby'
-    | 'unreachable'
-    | 'constraint'
-    | 'registered';
+  readonly what: (typeof notices)[number][0];
   /** The node; for a constraint, its id; empty for `began` and `registered`. */
   readonly subject: string;
   /** For `lost`: its state until then. For `unclean`: the reason. For `fenced`: the action, the node that did it, and who asked for it. */
@@ -102,21 +86,26 @@ const daySeconds = 86_400;
 /** The tolerance between an operation's end time on its own node and the time at which another node logs it. */
 const logDelaySeconds = 3;
 
-const notices: readonly (readonly [Notice['what'], RegExp])[] = [
+const notices = [
+  // Pacemaker started on the node that writes the log.
   ['began', /^Pacemaker controller successfully started()/],
   ['joined', /^Node (\S+) state is now member/],
   ['lost', /^Node (\S+) state is now lost(?:.* previous=(\w+))?/],
+  // The scheduler decided to fence the node.
   ['unclean', /^Cluster node (\S+) will be fenced: (.*)/],
   ['fenced', /^Peer (\S+) was terminated \((\w+)\) by (.+?) on behalf of (?:\(null\)\.)?([^.@: ]+)/],
+  // Pacemaker is shutting down cleanly there.
   ['leaving', /^Setting shutdown\[(\S+)\].*: .* -> [1-9]/],
   ['standby', /^Setting standby\[(\S+)\].*: .* -> (?:on|true)\b/],
-  // pingd is the attribute that an older release or the site itself has configured.
+  // The node cannot reach the network. pingd is the attribute that an older release or the site itself has configured.
   ['unreachable', /^Setting (?:pingd|xcat-ping)\[(\S+)\].*: .* -> 0\b/],
+  // A move set a constraint.
   ['constraint', /^\+\+ .*<rsc_location id="(cli-(?:ban|prefer)-(?:g-)?xcat[^"]*)"/],
+  // The group was added to the configuration.
   ['registered', /^\+\+ .*<group id="g-xcat"()/],
   ['standby', /^\+\+ .*<nvpair id="nodes-(\d+)-standby".* value="(?:on|true)"/],
   ['standby', /^\+ .*\[@id='nodes-(\d+)-standby'\]: .*@value=(?:on|true)\b/],
-];
+] as const;
 
 /** Parses lines of the log. They have no year, so the latest possible one is assumed. */
 export function parseLog(text: string, names: ReadonlyMap<string, string>, now: Date): ClusterLog {

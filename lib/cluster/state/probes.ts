@@ -3,7 +3,7 @@ import { type Cib, findResource, primitives } from '../../pacemaker/cib';
 import { pingId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { storageIds } from './dependencies';
-import { followers } from './followers';
+import { followerIds, furtherPartIds, registeredUnits } from './followers';
 import { operations } from './history';
 
 // Pacemaker probes each resource once when a node joins. "Not installed" then bans the resource from that node until it is probed again.
@@ -13,18 +13,18 @@ import { operations } from './history';
 export function essentialIds(cib: Cib): string[] {
   return [
     ...resourceDefinitions.map(({ name }) => name),
-    ...followers(cib).flatMap(({ id, critical }) => (critical ? [id] : [])),
+    ...furtherPartIds(cib),
+    ...registeredUnits(cib).flatMap(({ id, critical }) => (critical ? [id] : [])),
     ...storageIds(cib),
   ].filter((id) => findResource(cib, id));
 }
 
 /** The essential primitives, and all others that serve the management node. */
 export function relatedIds(cib: Cib): string[] {
-  const helpers = primitives(cib).filter(
-    ({ attributes }) => attributes.class === 'stonith' || attributes.id === pingId,
+  const helpers = primitives(cib).flatMap(({ attributes: { id = '', class: kind } }) =>
+    kind === 'stonith' || id === pingId ? [id] : [],
   );
-  const following = followers(cib).map(({ id }) => id);
-  return [...new Set([...essentialIds(cib), ...following, ...helpers.map(({ attributes: { id = '' } }) => id)])];
+  return [...new Set([...essentialIds(cib), ...followerIds(cib), ...helpers])];
 }
 
 /** Those of `ids` that their last probe has banned from a node. An invalid parameter has the same effect. */
