@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { failureText, isInstalled, run } from '../host/programs/run';
+import { isInstalled, runOk } from '../host/programs/run';
 import { installedUnit } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { asidePath, notAttached } from '../host/storage/attachment';
 import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
 import { xcat } from './client';
 import { attachmentsOf, configurationDirectory, installedVersion, xcatdUnit } from './layout';
 
@@ -105,8 +104,5 @@ export async function installXcat(
     const line = /[^\r\n]*$/.exec(piece.trim())?.[0].trim();
     if (line) progress(line);
   };
-  const result = await run(program, args, { env, timeoutMs: installMs, onOutput, stop });
-  if (result.code === 0) return;
-  if (result.missing) throw new Failure('missing-program', `${program} is not installed on this node`);
-  throw new Failure(result.timedOut ? 'command-timeout' : 'command-failed', failureText(result));
+  await runOk(program, args, { env, timeoutMs: installMs, onOutput, stop });
 }
