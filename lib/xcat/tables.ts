@@ -17,6 +17,13 @@ export interface AttributeChange {
   readonly wanted: string;
 }
 
+/** Returns a change for each attribute of an object that does not have its wanted value. */
+function differences(table: string, object: string, present: Row, values: Row): AttributeChange[] {
+  return Object.entries(values)
+    .map(([attribute, wanted]) => ({ table, object, attribute, found: present[attribute] ?? '', wanted }))
+    .filter(({ found, wanted }) => found !== wanted);
+}
+
 /** xCAT replaces this keyword by the address of the management node or service node, as seen from the node. */
 export const xcatmasterKeyword = '<xcatmaster>';
 
@@ -36,24 +43,17 @@ export function wrongSiteAttributes(
   vip: string,
   ownAddresses: readonly string[] = [],
 ): AttributeChange[] {
-  const said = (attribute: string) => site.find((row) => row.key === attribute)?.value ?? '';
+  const present: Row = Object.fromEntries(site.map(({ key = '', value = '' }) => [key, value]));
+  const { nameservers = '', ntpservers = '', logservers = '', dhcpinterfaces = '', externaldns } = present;
   const hasServiceNodes = noderes.some(({ servicenode }) => servicenode);
-  const namesMn = said('nameservers')
-    .split(',')
-    .some((each) => [vip, ...ownAddresses].includes(each.trim()));
-  const isOwnChoice =
-    namesMn || isSet(said('externaldns')) || (hasServiceNodes && said('nameservers').includes(xcatmasterKeyword));
-  const nameservers = isOwnChoice ? exchanged(said('nameservers'), ownAddresses, vip) : vip;
-  const wanted = {
+  const namesMn = nameservers.split(',').some((each) => [vip, ...ownAddresses].includes(each.trim()));
+  const isOwnChoice = namesMn || isSet(externaldns) || (hasServiceNodes && nameservers.includes(xcatmasterKeyword));
+  return differences('site', '', present, {
     master: vip,
-    nameservers,
-    ntpservers: exchanged(said('ntpservers'), ownAddresses, vip),
-    logservers: exchanged(said('logservers'), ownAddresses, vip),
-    dhcpinterfaces: said('dhcpinterfaces').replace(/:\d+\b/g, ''),
-  };
-  return Object.entries(wanted).flatMap(([attribute, value]): AttributeChange[] => {
-    const found = said(attribute);
-    return found === value ? [] : [{ table: 'site', object: '', attribute, found, wanted: value }];
+    nameservers: isOwnChoice ? exchanged(nameservers, ownAddresses, vip) : vip,
+    ntpservers: exchanged(ntpservers, ownAddresses, vip),
+    logservers: exchanged(logservers, ownAddresses, vip),
+    dhcpinterfaces: dhcpinterfaces.replace(/:\d+\b/g, ''),
   });
 }
 
@@ -80,13 +80,10 @@ export function wrongTftpServers(
   ownAddresses: readonly string[],
   ofServiceNodes: readonly string[] = [],
 ): AttributeChange[] {
-  return networks.flatMap((row): AttributeChange[] => {
-    const found = row.tftpserver ?? '';
+  return networks.flatMap((row) => {
     const needsVip = networkContains(row, vip) && !ofServiceNodes.includes(row.netname ?? '');
-    const wanted = needsVip ? vip : exchanged(found, ownAddresses, xcatmasterKeyword);
-    return found === wanted
-      ? []
-      : [{ table: 'networks', object: row.netname ?? '', attribute: 'tftpserver', found, wanted }];
+    const tftpserver = needsVip ? vip : exchanged(row.tftpserver ?? '', ownAddresses, xcatmasterKeyword);
+    return differences('networks', row.netname ?? '', row, { tftpserver });
   });
 }
 
@@ -102,19 +99,15 @@ export function wrongServers(
   const home = networks.find((row) => networkContains(row, vip));
   return networks.flatMap((row) => {
     const isHome = home === undefined || home === row;
-    const here = {
-      dhcpserver: vip,
-      nameservers: isHome ? vip : xcatmasterKeyword,
+    const replaced = (attribute: string, other: string) => exchanged(row[attribute] ?? '', ownAddresses, other);
+    return differences('networks', row.netname ?? '', row, {
+      dhcpserver: replaced('dhcpserver', vip),
+      nameservers: replaced('nameservers', isHome ? vip : xcatmasterKeyword),
       // The gateway must be in the network itself, or makedhcp refuses it.
-      gateway: home === row ? vip : xcatmasterKeyword,
+      gateway: replaced('gateway', home === row ? vip : xcatmasterKeyword),
       // For these two, an empty value means the management node as seen from that network.
-      ntpservers: isHome ? vip : '',
-      logservers: isHome ? vip : '',
-    };
-    return Object.entries(here).flatMap(([attribute, other]) => {
-      const found = row[attribute] ?? '';
-      const wanted = exchanged(found, ownAddresses, other);
-      return found === wanted ? [] : [{ table: 'networks', object: row.netname ?? '', attribute, found, wanted }];
+      ntpservers: replaced('ntpservers', isHome ? vip : ''),
+      logservers: replaced('logservers', isHome ? vip : ''),
     });
   });
 }

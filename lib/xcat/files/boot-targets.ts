@@ -3,10 +3,8 @@ import { join, normalize } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { failureCause, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
+import { matchReader, scriptPlaces } from '../references/boot-files';
 import type { SiteDirectories } from './table-files';
-
-/** Below the tftp directory: the scripts of pxelinux, xnba, grub2, petitboot and yaboot. */
-const scriptPlaces = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
 
 /** Each match ends with the name of a kernel, an initrd or a root image. */
 const loading = String.raw`^\s*(kernel|linux(efi|16)?|initrd(efi|16)?|imgfetch(\s+-n\s+\S+)?)\s+\K\S+|\b(initrd|imgurl|image)=\K[^\s"]*/[^\s"]+`;
@@ -23,18 +21,12 @@ export async function bootTargets(directories: SiteDirectories, deadline: Deadli
   const places = scriptPlaces.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
   if (places.length === 0) return [];
   const targets = new Map<string, BootTarget>();
-  let rest = '';
-  const onOutput = (piece: string) => {
-    const lines = (rest + piece).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) {
-      const [file = '', name = ''] = line.split('\0');
-      const path = servedPath(name, directories);
-      if (path === undefined) continue;
-      const { namedBy = file, count = 0 } = targets.get(path) ?? {};
-      targets.set(path, { path, namedBy: file < namedBy ? file : namedBy, count: count + 1 });
-    }
-  };
+  const onOutput = matchReader((file, name) => {
+    const path = servedPath(name, directories);
+    if (path === undefined) return;
+    const { namedBy = file, count = 0 } = targets.get(path) ?? {};
+    targets.set(path, { path, namedBy: file < namedBy ? file : namedBy, count: count + 1 });
+  });
   const flags = ['--recursive', '--with-filename', '--null', '-I', '--only-matching', '--ignore-case', '--perl-regexp'];
   // nodeset removes and recreates files at any time.
   const args = [...flags, '--no-messages', '-e', loading, '--', ...places];

@@ -13,16 +13,10 @@ import { enabledRows, siteValue, type TableRows } from './rows';
 
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
 
-/** Below the tftp directory: pxe, xnba, grub2, petitboot, yaboot, nimol, and precreated postscripts. mknb uses the first five too. */
-export const tftpPlaces = [
-  'pxelinux.cfg',
-  'xcat/xnba',
-  'boot/grub2',
-  'petitboot',
-  'etc',
-  'vios/nodes',
-  'mypostscripts',
-];
+/** Below the tftp directory: the scripts of pxelinux, xnba, grub2, petitboot and yaboot, which nodeset and mknb write. */
+export const scriptPlaces = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
+/** nodeset also writes those of nimol, and precreated postscripts. */
+export const tftpPlaces = [...scriptPlaces, 'vios/nodes', 'mypostscripts'];
 /** In the tftp directory itself, petitboot and yaboot have hard links to a node's file. */
 const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
 /** Below the install directory: kickstart, AutoYaST, preseed and Windows files. */
@@ -46,6 +40,16 @@ export function bootFilePaths(tables: TableRows, shared: readonly string[]): str
   return [...existing(directories), ...links];
 }
 
+/** Returns a receiver for the output of `grep --with-filename --null`, which passes on each complete match. */
+export function matchReader(onMatch: (path: string, text: string) => void): (piece: string) => void {
+  let rest = '';
+  return (piece) => {
+    const lines = (rest + piece).split('\n');
+    rest = lines.pop() ?? '';
+    for (const [path = '', text = ''] of lines.map((line) => line.split('\0'))) onMatch(path, text);
+  };
+}
+
 /** The text files in `places` in which `exchange` replaces a server. @throws Error. */
 export async function findBootFiles(
   places: readonly string[],
@@ -54,16 +58,10 @@ export async function findBootFiles(
 ): Promise<string[]> {
   if (places.length === 0 || exchange.size === 0) return [];
   const found = new Set<string>();
-  let rest = '';
-  const onOutput = (piece: string) => {
-    const lines = (rest + piece).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) {
-      const [path = '', text = ''] = line.split('\0');
-      const isTemporary = path.endsWith('.xcatha-new');
-      if (!found.has(path) && !isTemporary && replaceServersInText(text, exchange) !== text) found.add(path);
-    }
-  };
+  const onOutput = matchReader((path, text) => {
+    const isTemporary = path.endsWith('.xcatha-new');
+    if (!found.has(path) && !isTemporary && replaceServersInText(text, exchange) !== text) found.add(path);
+  });
   const options = ['--recursive', '--with-filename', '--null', '-I', '--devices=skip'];
   const words = ['--ignore-case', '--word-regexp', '--fixed-strings', `--regexp=${[...exchange.keys()].join('\n')}`];
   // With a link for each node, the paths do not fit on one command line.
@@ -132,11 +130,8 @@ export async function restoreInFiles({ addresses, files }: ReplacedWords, work: 
 }
 
 function exchanged(text: string, names: readonly string[], exchange: ServerReplacements): string {
-  return replaceServersInText(
-    text,
-    exchange,
-    names.some((name) => isOfHost(name, exchange)),
-  );
+  const describesHost = names.some((name) => isOfHost(name, exchange));
+  return replaceServersInText(text, exchange, describesHost);
 }
 
 /** Whether a file belongs to a cluster host that is also defined as an xCAT node: mn2, mn2.uefi, mypostscript.mn2, mn2/user-data. */

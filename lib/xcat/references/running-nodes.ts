@@ -32,9 +32,8 @@ export function runningNodeCommands(
   shared: readonly string[],
   serviceNodes = '',
 ): string[] {
-  const range = ['all', ...nodes.filter((node) => exchange.has(node.toLowerCase())).map((node) => `-${node}`)].join(
-    ',',
-  );
+  const hosts = nodes.filter((node) => exchange.has(node.toLowerCase()));
+  const range = ['all', ...hosts.map((node) => `-${node}`)].join(',');
   const scripts = (script: (old: string, address: string) => string) =>
     [...groupedBy([...exchange], ([, address]) => address)]
       .map(([address, words]) => `-e '${script(anyOf(words.map(([word]) => word)), address)}'`)
