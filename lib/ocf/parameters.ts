@@ -70,7 +70,7 @@ export function parameterProblems(table: ParameterTable, texts: ParameterTexts):
 export function parseParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): ParameterValues<T> {
   const problem = parameterProblems(table, texts)[0];
   if (problem) throw new Failure('bad-parameter', problem);
-  return valuesOf(table, texts) as ParameterValues<T>;
+  return parseValidParameters(table, texts) as ParameterValues<T>;
 }
 
 /** Separates out the invalid values of reloadable parameters, which actions ignore. */
@@ -88,20 +88,13 @@ export function withoutBadReloadable(
 
 /** Parses the valid parameters and uses the defaults for the rest, because stop must clean up even if a parameter has become invalid. */
 export function parseValidParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): KnownValues<T> {
-  const usable = Object.entries(texts).filter(
-    ([name, text]) => table[name] && parameterProblem(table[name], text) === undefined,
-  );
-  return valuesOf(table, Object.fromEntries(usable)) as KnownValues<T>;
-}
-
-/** Parses values that have already been validated, and fills in the defaults. */
-function valuesOf(table: ParameterTable, texts: ParameterTexts): Record<string, unknown> {
   const values: Record<string, unknown> = {};
   for (const [name, parameter] of Object.entries(table)) {
-    const text = texts[name] ?? parameter.default;
+    const given = texts[name];
+    const text = given !== undefined && parameterProblem(parameter, given) === undefined ? given : parameter.default;
     if (text !== undefined) values[name] = types[parameter.type].parse(text);
   }
-  return values;
+  return values as KnownValues<T>;
 }
 
 /** Returns the problem with one parameter's value, or undefined. Does not examine the system. */
