@@ -24,11 +24,8 @@ export async function runBootCleanup(say: (line: string) => void): Promise<numbe
   if (journal?.unfinished && !journal.options.retire) return 0;
   const settings = configuredSettings(await savedCib());
   if (!settings) return 0;
-  const { attach, attachments } = settings;
-  const problems = await cleanUpAfterCrash(
-    attachments.map((attachment) => ({ ...attachment, by: attach })),
-    { ...noLog, warning: say },
-  );
+  const attachments = settings.attachments.map((attachment) => ({ ...attachment, by: settings.attach }));
+  const problems = await cleanUpAfterCrash(attachments, { ...noLog, warning: say });
   for (const problem of problems) say(`not restored: ${problem}`);
   return problems.length === 0 ? 0 : 1;
 }
@@ -44,15 +41,12 @@ export async function cleanUpAfterCrash(attachments: readonly Attachment[], log:
   // The state of the flush report remains after a clean stop, so it does not count.
   if (remembersWithPrefix('', 'xcatha-reported')) return [];
   const deadline = Deadline.in(limitMs);
+  const places = attachments.flatMap(({ path, source }) => [path, source]);
   const works = [
     ...roleFiles.flatMap(({ restoreOwn }) => (restoreOwn ? () => restoreOwn.run({ deadline, log }) : [])),
     ...[...attachments].reverse().map((attachment) => () => detach(attachment, deadline, log.warning)),
     undoNameEdits,
-    () =>
-      cleanUpNfsAtBoot(
-        attachments.flatMap(({ path, source }) => [path, source]),
-        deadline,
-      ),
+    () => cleanUpNfsAtBoot(places, deadline),
     // Do this now: during a takeover it is too late to reload systemd.
     () => takeOverUnits(roleOwnedUnits(), deadline),
     () => cancelStarts(deadline, log),

@@ -8,12 +8,8 @@ import { servicesLeftToActiveNode } from './passive-node';
  * An allowed start also gets the configuration of `backend` corrected. The units of earlier releases pass none, and run the role `dhcp`.
  */
 export async function dhcpConditionCode(say: (line: string) => void, backend?: string): Promise<0 | 1> {
-  if (
-    await servicesLeftToActiveNode().then(
-      (names) => names.includes('dhcpd'),
-      () => false,
-    )
-  ) {
+  const elsewhere = await servicesLeftToActiveNode().catch(() => undefined);
+  if (elsewhere?.includes('dhcpd')) {
     say('xcatha: not started, because this node is passive and the cluster runs DHCP on the active node');
     return 1;
   }

@@ -3,7 +3,7 @@ import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { isExhausted, measureSpace } from '../shared-data/reserve';
 import type { Cluster } from '../site/facts/cluster';
-import { databaseEngines } from '../xcat/layout';
+import { engineOf } from '../xcat/layout';
 import type { FailoverPlan } from './plan';
 
 const resource = 'xcat-shareddata';
@@ -16,7 +16,7 @@ export async function requireRoomForTakeover(
 ): Promise<void> {
   const { directory, database: name } = parameters[resource] ?? {};
   if (directory === undefined || cluster.situation.activeNode === undefined) return;
-  const database = databaseEngines.find((engine) => engine === name) ?? 'sqlite';
+  const database = engineOf(name);
   // Hung storage must not block the move: it is a good reason for one.
   const room = await measureSpace(directory, deadline).catch(() => undefined);
   if (!(room ? isExhausted(room, database) : isReportedExhausted(cluster))) return;

@@ -80,14 +80,8 @@ export async function planWithPacemaker(
   const from =
     direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
   const stops = from === undefined ? undefined : { node: from, isHere: from === node };
-  return {
-    parameters,
-    plan,
-    currentState: standing,
-    stops,
-    warnings: await readinessWarnings(found, targets, deadline),
-    execute: go,
-  };
+  const warnings = await readinessWarnings(found, targets, deadline);
+  return { parameters, plan, currentState: standing, stops, warnings, execute: go };
 }
 
 /** A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired. */

@@ -34,7 +34,7 @@ export async function planWithoutPacemaker(
   const { parameters } = record;
   // Use only the resources that were registered, if the cluster has ever run.
   const resources = resourceDefinitions.filter(({ name }) => name in parameters);
-  resources.splice(1, 0, ...record.extraVips.map(extraVipDefinition));
+  resources.splice(1, 0, ...Object.keys(record.extraVips).map(extraVipDefinition));
   const isThere = await areActive(resources, record);
   const activates = direction === 'activate';
   if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
@@ -115,7 +115,7 @@ async function actOnAll(
       await runStage(show, stage, () => runAgent(definition, action, record));
     } catch (error) {
       // As under Pacemaker, a failed extra address does not keep the management node from serving the other networks.
-      if (action === 'start' && record.extraVips.includes(definition.name)) {
+      if (action === 'start' && definition.name in record.extraVips) {
         show.warn(`continuing without ${definition.name}: ${messageOf(error)}; fix that and run this command again`);
         await rollBackStarts([definition], record, show);
         continue;
@@ -145,34 +145,27 @@ async function rollBackStarts(
  * Returns the configuration from this node's saved CIB, which includes the administrator's changes. If the group was never registered, uses
  * the node record that the set-up wrote. @throws Failure `not-set-up`, `storage-*`.
  */
-async function recordedSetup(deadline: Deadline): Promise<RecordedSetup & { readonly units: readonly SiteUnit[] }> {
+async function recordedSetup(deadline: Deadline): Promise<RecordedSetup> {
   const journal = Journal.read();
   const cib = await savedCib();
   const registered = cib && registeredParameters(cib);
-  if (registered)
-    return {
-      ...withExtraVips(journal?.node, registered, registeredExtraVipParameters(cib)),
-      units: registeredUnits(cib),
-    };
+  if (registered) {
+    const extraVips = registeredExtraVipParameters(cib);
+    return { node: journal?.node, parameters: { ...registered, ...extraVips }, extraVips, units: registeredUnits(cib) };
+  }
   const record = journal && (await nodeRecordFile(journal.options.directory, journal.node).read(deadline));
   if (!record) throw new Failure('not-set-up', 'this node has not been set up: run xcatha-setup on both nodes first');
   const manifest = await readManifest(record.directory, deadline);
   const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path));
-  const setting = withExtraVips(record.node, parametersOf(record, shares), extraVipParameters(record.extraVips ?? []));
-  return { ...setting, units: record.units ?? [] };
+  const extraVips = extraVipParameters(record.extraVips ?? []);
+  const parameters = { ...parametersOf(record, shares), ...extraVips };
+  return { node: record.node, parameters, extraVips, units: record.units ?? [] };
 }
 
 interface RecordedSetup extends AgentEnvironment {
-  /** The ids of the resources of further addresses. */
-  readonly extraVips: readonly string[];
-}
-
-function withExtraVips(
-  node: string | undefined,
-  own: AgentEnvironment['parameters'],
-  extra: typeof own,
-): RecordedSetup {
-  return { node, parameters: { ...own, ...extra }, extraVips: Object.keys(extra) };
+  /** The parameters of further addresses, by the ids of their resources. */
+  readonly extraVips: AgentEnvironment['parameters'];
+  readonly units: readonly SiteUnit[];
 }
 
 /** The parameters that the group would be registered with for this node. */

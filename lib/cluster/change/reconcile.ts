@@ -36,6 +36,7 @@ import {
   sortedByName,
 } from '../configuration/model';
 import { services, shareddata } from '../configuration/resources';
+import { isPromoted } from '../state/drbd';
 import { arbiterResources, type Edits, editDevices, editFailureTimeouts, editLevels } from './fencing-changes';
 import { adaptPing } from './ping-attribute';
 
@@ -221,7 +222,7 @@ function mergeOperation(resource: string, wanted: Operation, live: readonly XmlE
   const isAlike = (op: XmlElement): boolean =>
     op.attributes.name === wanted.name &&
     (valuesOf(op, 'instance_attributes').OCF_CHECK_LEVEL ?? '0') === depth &&
-    isPromotedRole(op.attributes.role) === isPromotedRole(wanted.role);
+    isPromoted(op.attributes.role) === isPromoted(wanted.role);
   const same = live.find((op) => op.attributes.id === wanted.id) ?? live.find(isAlike);
   const title = `${resource} ${wanted.name}${wanted.name === 'monitor' ? ` (depth ${depth})` : ''}`;
   if (!same) {
@@ -330,10 +331,6 @@ function mergeArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: No
 
 const hostList = 'pcmk_host_list';
 
-function isPromotedRole(role: string | undefined): boolean {
-  return role === 'Promoted' || role === 'Master';
-}
-
 /** As ownResource, for a resource whose agent is not of the provider "xcat". @throws Failure `id-taken`. */
 function stockResource({ id, type }: Resource, cib: Cib): XmlElement | undefined {
   const live = findResource(cib, id);
@@ -418,7 +415,7 @@ function orderText(attributes: Attributes): string {
 
 function colocationText(attributes: Attributes): string {
   const { rsc, 'with-rsc': other, 'with-rsc-role': role = 'Started', score = 'INFINITY' } = attributes;
-  const promoted = isPromotedRole(role) ? ' promoted' : '';
+  const promoted = isPromoted(role) ? ' promoted' : '';
   return `colocation: ${rsc} where ${other} is${promoted}${score === 'INFINITY' ? '' : ` (score ${score})`}`;
 }
 

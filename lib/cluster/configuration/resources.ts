@@ -81,16 +81,8 @@ function parameterOf(option: keyof GroupOptions): string {
 
 const optionNames = Object.keys(destinations) as (keyof GroupOptions)[];
 
-/** A parameter that an option sets. */
-export interface GivenParameter {
-  readonly name: string;
-  readonly value: string;
-  /** Whether the value is the agent's default, and so need not be written. */
-  readonly isDefault: boolean;
-}
-
-/** The parameters that the options set on a resource, by name. */
-export function givenParameters(definition: ResourceDefinition, options: GroupOptions): GivenParameter[] {
+/** The parameters that the options set on a resource, by name. One with the agent's default value need not be written. */
+export function givenParameters(definition: ResourceDefinition, options: GroupOptions) {
   const given = optionNames.flatMap((option) => {
     const value = destinations[option].includes(definition) && options[option]?.trim();
     const name = parameterOf(option);
@@ -101,15 +93,11 @@ export function givenParameters(definition: ResourceDefinition, options: GroupOp
 
 /** The parameters of all resources by resource and name, as the cluster passes them to the agents. */
 export function parametersFor(options: GroupOptions): Record<string, Record<string, string>> {
-  return Object.fromEntries(
-    resourceDefinitions.map((definition) => [
-      definition.name,
-      {
-        ...definition.preset,
-        ...Object.fromEntries(givenParameters(definition, options).map(({ name, value }) => [name, value])),
-      },
-    ]),
-  );
+  const entries = resourceDefinitions.map((definition) => {
+    const given = givenParameters(definition, options).map(({ name, value }) => [name, value]);
+    return [definition.name, { ...definition.preset, ...Object.fromEntries(given) }];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** The options as given, before validation. */

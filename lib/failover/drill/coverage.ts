@@ -12,12 +12,6 @@ export interface Unasked {
   readonly detail: string;
 }
 
-/** The services that a drill asks on one node, and the others that the management node could run there. */
-export interface Coverage {
-  readonly services: readonly ServiceName[];
-  readonly unasked: readonly Unasked[];
-}
-
 /** The services that only the plan chooses, and why it leaves them out. */
 const reasons: Partial<Record<ServiceName, string>> = {
   ntp: 'it did not serve the time before the drill',
@@ -25,8 +19,8 @@ const reasons: Partial<Record<ServiceName, string>> = {
 };
 
 /**
- * Returns the coverage on the node that has just become active. To the services that are `known` to the drill it adds those that the start
- * there has run or tried to run, such as one that was down when the drill began. Never throws.
+ * Returns the services that a drill asks on the node that has just become active, and the others that could run there. To the `known` ones it
+ * adds those that the start there has run or tried to run, such as one that was down when the drill began. Never throws.
  */
 export async function coverageOn(
   node: string,
@@ -34,7 +28,7 @@ export async function coverageOn(
   parameters: FailoverState['parameters'],
   directory: string,
   deadline: Deadline,
-): Promise<Coverage> {
+): Promise<{ readonly services: ServiceName[]; readonly unasked: Unasked[] }> {
   const reported = await roleServices(parameters, node, directory, deadline);
   const recorded = await roleServices(parameters, undefined, directory, deadline);
   const started = [...(reported?.running ?? []), ...(recorded?.running ?? [])].map(({ name }) => name);

@@ -166,18 +166,11 @@ export class Drill {
   }
 
   private async proveOn(node: string): Promise<void> {
-    const { found, ip, extraIps, units, parameters, directory } = this.plan;
+    const { found, ip, extraIps, webPorts, units, parameters, directory } = this.plan;
     await this.readSite();
     const { services, unasked } = await coverageOn(node, this.services, parameters, directory, Deadline.in(lookMs));
     this.services = services;
-    const target = {
-      ip,
-      extraIps,
-      site: this.site,
-      urls: this.urls,
-      webPorts: this.plan.webPorts,
-      isHere: node === found.node,
-    };
+    const target = { ip, extraIps, webPorts, site: this.site, urls: this.urls, isHere: node === found.node };
     const answers = await Promise.all([
       ...services.map((service) => prove(service, target, this.work.stop)),
       this.askServiceNodes(),
