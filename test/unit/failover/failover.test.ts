@@ -6,12 +6,13 @@ import { record } from '../setup/samples';
 const parameters = parametersOf(record);
 
 test("the parameters of all members are derived from a node's record", async (t) => {
+  const preset = { stall_timeout: '120s' };
   t.same(parameters, {
-    'xcat-vip': { cidr_netmask: '24', hostname: 'xcatmn', ip: '10.88.0.100', nic: 'eth0' },
-    'xcat-shareddata': { attach: 'symlink', database: 'sqlite', directory: '/shared' },
-    'xcat-db': { database: 'sqlite' },
-    'xcat-network': { except: 'xcatd,consoles' },
-    'xcat-services': { database: 'sqlite', except: 'network' },
+    'xcat-vip': { cidr_netmask: '24', hostname: 'xcatmn', ip: '10.88.0.100', nic: 'eth0', ...preset },
+    'xcat-shareddata': { attach: 'symlink', database: 'sqlite', directory: '/shared', ...preset },
+    'xcat-db': { database: 'sqlite', ...preset },
+    'xcat-network': { except: 'xcatd,consoles', ...preset },
+    'xcat-services': { database: 'sqlite', except: 'network', ...preset },
   });
 });
 
