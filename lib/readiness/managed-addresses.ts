@@ -1,5 +1,5 @@
 import { sortedUnique } from '../host/lists';
-import { parseHostsLine, readHosts, shortName } from '../host/names/hosts-file';
+import { entriesOf, readHosts, shortName } from '../host/names/hosts-file';
 import { addressesOf } from '../host/names/resolver';
 import { bitsOf, familyOf, ipProblem, sameNetwork } from '../host/network/ip-address';
 import { failureText } from '../host/programs/run';
@@ -7,9 +7,8 @@ import type { Deadline } from '../ocf/deadline';
 import { corosyncNodes } from '../pacemaker/corosync';
 import { virtualAddressesHere } from '../vip/state';
 import { type Row, readTable, xcat } from '../xcat/client';
-import { readFileTables } from '../xcat/files/table-files';
 import { groupedBy } from '../xcat/references/change';
-import { enabledRows, isExpression, type TableRows } from '../xcat/references/rows';
+import { enabledRows, isExpression, readSeveralTables, type TableRows } from '../xcat/references/rows';
 import { cached } from './cache';
 
 /** By TABLE.COLUMN, addresses that the management node must reach: the lowest and the highest of each /24 or /64. */
@@ -39,15 +38,12 @@ export function managedAddresses(known: TableRows, isFresh: boolean, deadline: D
 
 async function find(known: TableRows, deadline: Deadline): Promise<ManagedAddresses> {
   const names = sortedUnique(columns.map((column) => column.replace(/\..*/, '')));
-  const tables = await readFileTables(async (table) => known[table] ?? readTable(table, deadline), names);
+  const tables = await readSeveralTables(names, async (table) => known[table] ?? readTable(table, deadline));
   // A site may define the pair's hosts as nodes. Each may reach its own BMC, or the other's, by a cable of its own.
   const pair = corosyncNodes().map(({ name = '' }) => shortName(name));
   const isOther = (name = '') => !pair.includes(shortName(name));
   const rowsOf = (table: string) => enabledRows(tables, table).filter(({ node }) => isOther(node));
-  const entries = readHosts()
-    .toLowerCase()
-    .split('\n')
-    .flatMap((line) => parseHostsLine(line) ?? []);
+  const entries = entriesOf(readHosts().toLowerCase().split('\n'));
   const hosts = new Map(entries.toReversed().flatMap(({ address, names }) => names.map((name) => [name, address])));
   const virtual = virtualAddressesHere();
   const isNeeded = (ip: string) => !ipProblem(ip) && !virtual.some((one) => sameNetwork(one.ip, ip, one.prefix));

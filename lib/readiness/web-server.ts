@@ -12,9 +12,10 @@ import { type ApacheConfiguration, apacheConfiguration, type Directive } from '.
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { type Settings, virtualAddressesOf } from '../site/facts/settings';
-import { type Finding, listText, problem } from '../site/finding';
-import { isEnabled, type Row, readTable } from '../xcat/client';
+import { type Finding, listText, problem, sampleText } from '../site/finding';
+import { readTable } from '../xcat/client';
 import { configuredPaths } from '../xcat/data-paths';
+import { enabledRows, readSeveralTables } from '../xcat/references/rows';
 
 // The web server's configuration stays on each host, and its server does not run on a passive node. So both nodes work out from Apache's
 // own listing where it would find the URLs that compute nodes are given. Equal configurations therefore never differ.
@@ -110,31 +111,23 @@ export function webFindings(
     findings.push(problem(`the web server would not listen at ${listText(deaf)}, port ${port}`, advice));
   }
   if (lacking.length > 0) {
-    const named = lacking.length > 5 ? [...lacking.slice(0, 4), `${lacking.length - 4} more`] : lacking;
     const advice = `add the Alias, link or directory that ${activeNode} has for it`;
-    findings.push(problem(`the web server would not serve ${listText(named)}`, advice));
+    findings.push(problem(`the web server would not serve ${sampleText(lacking, 5)}`, advice));
   }
   return findings;
 }
 
 /** The paths of the URLs that xCAT's tables give to compute nodes. xCAT makes one by appending a directory to the server's address. */
 async function givenPaths(port: number, settings: Settings, deadline: Deadline): Promise<string[]> {
-  const tables: Record<string, readonly Row[]> = {
-    site: await readTable('site', deadline),
-    linuximage: await readTable('linuximage', deadline),
-  };
+  const tables = await readSeveralTables(['site', 'linuximage'], (table) => readTable(table, deadline));
   const directories = (await configuredPaths(async (table) => tables[table] ?? []))
     .filter(({ kind, namedBy }) => kind === 'data' && /^(linuximage\.|site\.(install|tftp)dir)/.test(namedBy))
     .map(({ path }) => `${path}/`);
   const hosts = virtualAddressesOf(settings).flatMap(({ ip, hostname }) => [ip, hostname?.split('.')[0]]);
   const isOurs = (host: string) => /^[$!<]/.test(host) || hosts.includes(host) || hosts.includes(host.split('.')[0]);
-  const urls = (tables.linuximage ?? [])
-    .filter(isEnabled)
-    .flatMap((row) => [
-      ...Object.values(row)
-        .join(' ')
-        .matchAll(/http:\/\/([^\s/:]+)(?::(\d+))?(\/[^\s,?#"']*)/g),
-    ])
+  const urlPattern = /http:\/\/([^\s/:]+)(?::(\d+))?(\/[^\s,?#"']*)/g;
+  const urls = enabledRows(tables, 'linuximage')
+    .flatMap((row) => [...Object.values(row).join(' ').matchAll(urlPattern)])
     .flatMap(([, host = '', given = '80', path = '']) => (isOurs(host) && Number(given) === port ? [path] : []));
   return [...directories, ...urls].filter((path) => !/\p{Cc}/u.test(path));
 }

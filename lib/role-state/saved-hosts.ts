@@ -1,7 +1,7 @@
 import { replaceFile, resolveLinks } from '../host/files/atomic-file';
 import { freeName } from '../host/files/paths';
 import { textLines } from '../host/files/text-file';
-import { familyOfEntry, type HostsLine, hostsFile, parseHostsLine } from '../host/names/hosts-file';
+import { entriesOf, familyOfEntry, type HostsLine, hostsFile, parseHostsLine } from '../host/names/hosts-file';
 import { among, withoutLines } from '../host/names/line-edits';
 import type { Deadline } from '../ocf/deadline';
 import { definedNodes, make, type SiteTable } from '../xcat/client';
@@ -146,7 +146,7 @@ export function linesToAdd(text: string, saved: readonly string[], own: OwnNames
   const here = text.split('\n');
   const [isHere, isSaved] = [among(here), among(saved)];
   const keyOf = (entry: HostsLine, name: string) => `${familyOfEntry(entry)} ${name.toLowerCase()}`;
-  const ownEntries = here.flatMap((line) => (isSaved(line) ? [] : (parseHostsLine(line) ?? [])));
+  const ownEntries = entriesOf(here.filter((line) => !isSaved(line)));
   const known = new Set(ownEntries.flatMap((entry) => entry.names.map((name) => keyOf(entry, name))));
   return saved.flatMap((line) => {
     const entry = isHere(line) ? undefined : parseHostsLine(line);

@@ -20,6 +20,10 @@ export function parseHostsLine(line: string): HostsLine | undefined {
   return /^[\da-f.:]+(%.+)?$/i.test(address) && names.length > 0 ? { address, names } : undefined;
 }
 
+export function entriesOf(lines: readonly string[]): HostsLine[] {
+  return lines.flatMap((line) => parseHostsLine(line) ?? []);
+}
+
 /** The names in a line of /etc/hosts, in lower case. */
 export function namesInLine(line: string): string[] {
   return parseHostsLine(line.toLowerCase())?.names.slice() ?? [];

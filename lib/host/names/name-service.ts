@@ -1,7 +1,7 @@
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import { encodingProblem, lineWords, textLines } from '../files/text-file';
 import { familyOf, sameIp } from '../network/ip-address';
-import { type HostsLine, hostsFile, namesInLine, parseHostsLine, readHosts } from './hosts-file';
+import { entriesOf, hostsFile, namesInLine, readHosts } from './hosts-file';
 import {
   isGivenToResolved,
   nameserversOf,
@@ -200,10 +200,6 @@ function addressesInLines(lines: readonly string[], hostname: string): string[] 
   return entriesOf(naming).map(({ address }) => address);
 }
 
-function entriesOf(lines: readonly string[]): HostsLine[] {
-  return lines.flatMap((line) => parseHostsLine(line) ?? []);
-}
-
 /** Describes an encoding or line end of /etc/hosts that makes glibc miss entries. CRLF is harmless there. Throws system errors. */
 export function hostsEncodingProblem(): string | undefined {
   const text = (readNameFile(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
@@ -213,13 +209,13 @@ export function hostsEncodingProblem(): string | undefined {
 }
 
 /** The line of nsswitch.conf for host names, as glibc finds it: in lower case, indented or not, with or without the colon. */
-export const hostsLine = /^[ \t]*hosts(?=[\s:]|$)/;
+const hostsLine = /^[ \t]*hosts(?=[\s:]|$)/;
 
 /**
  * Whether host names are looked up in files first, and then not in systemd-resolved. If there are several lines, all must say so: which
  * one counts depends on the version of glibc.
  */
-export function filesComeFirst(text: string): boolean {
+function filesComeFirst(text: string): boolean {
   const lines = text.split('\n').filter((line) => hostsLine.test(line));
   return lines.length > 0 && lines.map(sourcesIn).every(([first, second]) => first === 'files' && second !== 'resolve');
 }

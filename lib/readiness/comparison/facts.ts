@@ -9,14 +9,13 @@ import { type Answers, NotApplicable, valueIfKnown, valueOrSkip } from '../../si
 import type { Cluster } from '../../site/facts/cluster';
 import { virtualAddressesOf } from '../../site/facts/settings';
 import { type Facts, factWrappers, type SiteQuestions } from '../../site/site';
-import { type Row, readTable } from '../../xcat/client';
 import { isSetUp } from '../../xcat/records/local-set';
 import { comparisons, findingsOf } from './comparisons';
 import type { Listing } from './listing';
 import { pairOf } from './pair';
 import { compareTimer, currentKey, type Demand, refreshReport } from './refresh';
 import { earlierReporters, readHeads, readListing, type Unreadable } from './report';
-import { readScope, scopeTables, type TableScope } from './scope';
+import { readScope, type TableScope } from './scope';
 
 /** A node whose timer runs confirms its report more often than this, in seconds. */
 export const staleSeconds = 1200;
@@ -43,10 +42,8 @@ export function comparisonQuestions(site: SiteQuestions, deadline: Deadline) {
   const tables = ofXcat(async (_, directory) => {
     const settings = await site.settings();
     if (!settings || directory === undefined || (await site.role()) !== 'active') return undefined;
-    const rows: Record<string, readonly Row[]> = { ...valueOrSkip(await site.tables()) };
-    for (const table of scopeTables) rows[table] ??= await readTable(table, deadline);
     const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
-    return readScope(rows, { directory, virtual, isFromCheck: true }, deadline);
+    return readScope(valueOrSkip(await site.tables()), { directory, virtual, isFromCheck: true }, deadline);
   });
   return {
     /** What the nodes report of the files and settings that stay on each. */

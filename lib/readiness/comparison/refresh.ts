@@ -15,7 +15,7 @@ import { running } from '../../services/running';
 import { Journal, journalFile } from '../../site/journal';
 import { virtualAddressesHere } from '../../vip/state';
 import { attachedSet, currentAttachments, sharedStorageAnswers } from '../../xcat/attached';
-import { type Row, readTable } from '../../xcat/client';
+import { readTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
 import { attachmentsOf, databaseEngines, servedPaths, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { isListed } from '../../xcat/records/listings';
@@ -38,7 +38,7 @@ import {
   withdrawPages,
   withdrawReport,
 } from './report';
-import { clusterMountPoints, namedOnHost, readScope, type Scope, scopeTables, type TableScope } from './scope';
+import { clusterMountPoints, namedOnHost, readScope, type Scope, type TableScope } from './scope';
 
 /** Runs `refreshReport` and the readiness test on every node that is set up, so that no monitor has to. */
 export const compareTimer = 'xcatha-compare.timer';
@@ -177,7 +177,9 @@ async function withOwnScope(state: State, demand: Demand | undefined, deadline: 
   const { scope } = state;
   const limit = deadline.within(limitMs / 2);
   const isDue = given !== undefined || !scope.tables || now >= state.scopeDue;
-  const tables = given ?? (isDue ? await ifReadable((directory) => tableScope(directory, limit)) : undefined);
+  const virtual = virtualAddressesHere().map(({ ip }) => ip);
+  const readTables = (directory: string) => readScope({}, { directory, virtual }, limit);
+  const tables = given ?? (isDue ? await ifReadable(readTables) : undefined);
   // A node that has just become active has the former one's result. Nobody is to wait for these tables.
   const allTablesDue = state.allTablesDue || (scope.namedElsewhere ? now + periodSeconds.allTables : 0);
   const areAllDue = !isDue && !demand && now >= allTablesDue;
@@ -205,12 +207,6 @@ async function withOwnScope(state: State, demand: Demand | undefined, deadline: 
 async function ifReadable<T>(read: (directory: string) => Promise<T>): Promise<T | undefined> {
   const directory = attachedSet()?.directory;
   return directory !== undefined && (await sharedStorageAnswers()) ? read(directory).catch(() => undefined) : undefined;
-}
-
-async function tableScope(directory: string, deadline: Deadline): Promise<TableScope> {
-  const rows: Record<string, Row[]> = {};
-  for (const table of scopeTables) rows[table] = await readTable(table, deadline);
-  return readScope(rows, { directory, virtual: virtualAddressesHere().map(({ ip }) => ip) }, deadline);
 }
 
 /** The active node's scope, if it is new. A node that has just booted takes any node's. */
@@ -268,11 +264,7 @@ async function publish(
 /** Ends the comparison on a node that leaves the pair. Throws system errors. */
 export async function stopComparing(deadline: Deadline): Promise<void> {
   await stopTrigger(compareTimer, deadline);
-  const [own] = [...(await readHeads(currentKey(), deadline)).values()].filter(
-    (head) => typeof head === 'object' && head.boot === bootId(),
-  );
-  await withdrawReport(deadline);
-  await withdrawPages(0, typeof own === 'object' ? own.pages : 0, deadline);
+  await withdrawReport(currentKey(), deadline);
   forgetOwnCopy();
   await withdrawReadiness(deadline);
   rmSync(stateDirectory, { recursive: true, force: true });

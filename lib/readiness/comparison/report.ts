@@ -1,5 +1,6 @@
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
+import { bootId } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, succeeds } from '../../ocf/failure';
 import { attributeOf, nodeAttributes, noValue, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
@@ -133,6 +134,9 @@ export async function earlierReporters(deadline: Deadline): Promise<string[]> {
 }
 
 /** For a node that leaves the pair. Never throws. */
-export async function withdrawReport(deadline: Deadline): Promise<void> {
+export async function withdrawReport(key: Buffer | undefined, deadline: Deadline): Promise<void> {
+  const heads = await readHeads(key, deadline);
   await succeeds(replaceHead(noValue, deadline));
+  for (const head of heads.values())
+    if (typeof head === 'object' && head.boot === bootId()) await withdrawPages(0, head.pages, deadline);
 }

@@ -8,10 +8,11 @@ import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { followingPaths, hostFiles } from '../../site/facts/unshared-paths';
 import { currentAttachments } from '../../xcat/attached';
+import { readTable } from '../../xcat/client';
 import { synclistSources } from '../../xcat/files/synclist';
 import { siteValues } from '../../xcat/files/table-files';
 import { policyUsers } from '../../xcat/files/users';
-import { enabledRows, type TableRows } from '../../xcat/references/rows';
+import { enabledRows, readSeveralTables, type TableRows } from '../../xcat/references/rows';
 import { type ManagedAddresses, managedAddresses } from '../managed-addresses';
 
 /** What only the active node can find out. The others take it from its listing, and keep it while no node is active. */
@@ -49,18 +50,18 @@ export interface TableScope {
 }
 
 /** The tables that are read often. The others that name files have a row for each node, or are seldom used. */
-export const scopeTables = ['site', 'osimage', 'linuximage', 'policy', 'networks', 'routes'];
+const scopeTables = ['site', 'osimage', 'linuximage', 'policy', 'networks', 'routes'];
 
-/** Finds the scope on the active node, from `scopeTables`. @throws Failure `storage-*`; system errors. */
-export async function readScope(
-  tables: TableRows,
-  {
-    directory,
-    virtual,
-    isFromCheck = false,
-  }: Readonly<{ directory: string; virtual: readonly string[]; isFromCheck?: boolean }>,
-  deadline: Deadline,
-): Promise<TableScope> {
+interface ScopeRequest {
+  readonly directory: string;
+  readonly virtual: readonly string[];
+  readonly isFromCheck?: boolean;
+}
+
+/** Finds the scope on the active node. `known` has the tables that have been read already. @throws Failure; system errors. */
+export async function readScope(known: TableRows, request: ScopeRequest, deadline: Deadline): Promise<TableScope> {
+  const { directory, virtual, isFromCheck = false } = request;
+  const tables = await readSeveralTables(scopeTables, async (table) => known[table] ?? readTable(table, deadline));
   const installdir = siteValues(tables).installdir || '/install';
   const defaults = (await defaultSynclists(installdir, directory, deadline)).map((path) => ({ path, environment: '' }));
   const texts = new Map<string, string>();
@@ -74,11 +75,11 @@ export async function readScope(
   const networks = networksIn(tables);
   return {
     sources: sortedUnique(sources.filter((path) => !isBelow(path, following))),
-    named: namedOnHost(Object.fromEntries(scopeTables.map((table) => [table, tables[table] ?? []])), directory),
+    named: namedOnHost(tables, directory),
     users: sortedUnique(policyUsers(tables)),
     networks,
     connected: networks.filter((network) => virtual.some((ip) => contains(network, ip))),
-    managed: await managedAddresses(tables, isFromCheck, deadline),
+    managed: await managedAddresses({ ...known, ...tables }, isFromCheck, deadline),
   };
 }
 

@@ -84,12 +84,9 @@ const columns: Readonly<Record<string, Readonly<Record<string, PathColumn>>>> = 
   zone: { sshkeydir: {} },
 };
 
-/** Reads tables, by default all that this directory's functions need. @throws what `read` throws. */
-export function readFileTables(
-  read: (table: string) => Promise<readonly Row[]>,
-  names: readonly string[] = [...Object.keys(columns), 'nodetype', 'policy'],
-): Promise<TableRows> {
-  return readSeveralTables(names, read);
+/** Reads the tables that this directory's functions need. @throws what `read` throws. */
+export function readFileTables(read: (table: string) => Promise<readonly Row[]>): Promise<TableRows> {
+  return readSeveralTables([...Object.keys(columns), 'nodetype', 'policy'], read);
 }
 
 export type SiteDirectories = Readonly<Record<'install' | 'tftp', string>>;
