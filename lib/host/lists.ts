@@ -1,4 +1,4 @@
-/** Each word once, in an order that lets two lists be compared. */
-export function sortedUnique(words: Iterable<string>): string[] {
-  return [...new Set(words)].sort();
+/** Each item once, in an order that lets two lists be compared. */
+export function sortedUnique<T extends string | number>(items: Iterable<T>): T[] {
+  return [...new Set(items)].sort();
 }

@@ -4,6 +4,7 @@ import { hasClusters } from '../database/postgresql/server';
 import { type Accounts, localAccounts } from '../host/accounts';
 import { readLocalFile } from '../host/files/local-file';
 import { fields, line, listOf, matching, number, optional, word } from '../host/files/shape';
+import { sortedUnique } from '../host/lists';
 import { heldAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
 import { unitProcesses } from '../host/programs/unit-processes';
@@ -256,7 +257,10 @@ async function neededServices(
     .filter(({ units }) => units.length > 0);
 }
 
-/** Describes a service by those of its installed units that run, and those sockets at its ports that belong to it. */
+/**
+ * Describes a service by those of its installed units that run, and those sockets at its ports that belong to it. The lists are sorted, so
+ * that the attribute changes only with its content.
+ */
 function neededService(
   name: string,
   installed: readonly string[],
@@ -267,38 +271,26 @@ function neededService(
   const units = installed.filter((unit, at) => unitProcesses(unit).length > 0 || (isInKernel && at === 0));
   const processes = units.flatMap(unitProcesses);
   const sockets = atPorts.filter(({ pids }) => isInKernel || pids.some((pid) => processes.includes(pid)));
-  const holders = distinct(sockets.flatMap(({ pids }) => pids));
-  const idsOf = (key: string) =>
-    holders.map((pid) =>
-      Number(
-        new RegExp(`^${key}:\\s+\\d+\\s+(\\d+)`, 'm').exec(
-          attempt(() => readLocalFile(`/proc/${pid}/status`)) ?? '',
-        )?.[1],
-      ),
-    );
+  const holders = sortedUnique(sockets.flatMap(({ pids }) => pids));
+  const statuses = holders.map((pid) => attempt(() => readLocalFile(`/proc/${pid}/status`)) ?? '');
+  const idsOf = (field: RegExp) => statuses.map((text) => Number(field.exec(text)?.[1]));
+  const socketTexts = sockets.map(({ protocol, port, address }) => JSON.stringify({ protocol, port, address }));
   return {
     name,
     units,
-    sockets: distinct(sockets.map(({ protocol, port, address }) => JSON.stringify({ protocol, port, address }))).map(
-      (text) => JSON.parse(text),
-    ),
+    sockets: sortedUnique(socketTexts).map((text) => JSON.parse(text)),
     // An upgrade may have replaced the file.
-    programs: distinct(
+    programs: sortedUnique(
       holders.flatMap((pid) => attempt(() => readlinkSync(`/proc/${pid}/exe`))?.replace(/ \(deleted\)$/, '') ?? []),
     ),
-    users: Object.keys(accountsWithIds(accounts.users, idsOf('Uid'))),
-    groups: Object.keys(accountsWithIds(accounts.groups, idsOf('Gid'))),
+    users: Object.keys(accountsWithIds(accounts.users, idsOf(/^Uid:\s+\d+\s+(\d+)/m))),
+    groups: Object.keys(accountsWithIds(accounts.groups, idsOf(/^Gid:\s+\d+\s+(\d+)/m))),
   };
 }
 
 export function servicePorts(name: ServiceName, site: SiteTable): Port[] {
-  const {
-    tcp = [],
-    udp = [],
-    portOf,
-  } = name === 'xcatd'
-    ? { ...catalogue.xcatd, tcp: [site.xcatdPort, site.installPort], udp: [site.xcatdPort, tftpPort] }
-    : catalogue[name];
+  const ofXcatd = { ...catalogue.xcatd, tcp: [site.xcatdPort, site.installPort], udp: [site.xcatdPort, tftpPort] };
+  const { tcp = [], udp = [], portOf } = name === 'xcatd' ? ofXcatd : catalogue[name];
   const named = portOf?.(site);
   return [
     ...(named === undefined ? tcp : [named]).map((port) => ({ protocol: 'tcp', port }) as const),
@@ -317,7 +309,7 @@ async function databaseLocales(deadline: Deadline): Promise<string[]> {
   const connection = parseConnection((await readCfgloc(deadline)) ?? '');
   const { code, stdout } = await serverKinds.postgresql.query(question, connection, { ...databaseContext(), deadline });
   if (code !== 0) throw new Error('the database does not answer');
-  return distinct(stdout.split('\n').filter(Boolean));
+  return sortedUnique(stdout.split('\n').filter(Boolean));
 }
 
 async function interfacesInTables(deadline: Deadline): Promise<NamedInterfaces> {
@@ -328,11 +320,6 @@ async function interfacesInTables(deadline: Deadline): Promise<NamedInterfaces> 
 function accountsWithIds(accounts: Accounts['users'], numbers: readonly number[]): Accounts['users'] {
   const entries = Object.entries(accounts);
   return Object.fromEntries(
-    distinct(numbers).flatMap((number) => entries.filter(([, its]) => its === number).slice(0, 1)),
+    sortedUnique(numbers).flatMap((number) => entries.filter(([, its]) => its === number).slice(0, 1)),
   );
-}
-
-/** Sorted, so that the attribute changes only with its content. */
-function distinct<T>(items: readonly T[]): T[] {
-  return [...new Set(items)].sort();
 }

@@ -22,14 +22,9 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   'standby-programs': programFindings,
   'standby-web-server': (facts) => {
     const found = valueOrSkip(facts.webServerError);
-    return found
-      ? [
-          problem(
-            `the web server rejects its configuration: ${found.error}`,
-            `correct it until ${found.command} succeeds`,
-          ),
-        ]
-      : valueOrSkip(facts.webFaults);
+    if (!found) return valueOrSkip(facts.webFaults);
+    const advice = `correct it until ${found.command} succeeds`;
+    return [problem(`the web server rejects its configuration: ${found.error}`, advice)];
   },
   'standby-gateway': (facts) => valueOrSkip(facts.gatewayFaults),
   'standby-modules': (facts) => {

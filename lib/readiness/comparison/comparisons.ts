@@ -20,12 +20,9 @@ export interface HostComparison {
   readonly weight: 'takeover' | 'warning' | 'note';
 }
 
-const takeover = (id: string, title: string, judge: HostComparison['judge']): HostComparison => ({
-  id,
-  title,
-  judge,
-  weight: 'takeover',
-});
+function takeover(id: string, title: string, judge: HostComparison['judge']): HostComparison {
+  return { id, title, judge, weight: 'takeover' };
+}
 
 export const comparisons: readonly HostComparison[] = [
   takeover('nodes-synclists', 'the sources of the synclists are the same on all nodes', synclistFinding),

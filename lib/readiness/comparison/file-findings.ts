@@ -4,17 +4,10 @@ import { contentMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../site/fact';
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../../site/finding';
 import { versionFile } from '../../xcat/layout';
+import { groupedBy } from '../../xcat/references/change';
 import { fileChoices, insteadOfCopy, modeChoices } from './file-remedies';
 import { onOtherStorage, type SectionName } from './listing';
-import {
-  type Compared,
-  compareSection,
-  type Difference,
-  ifIntended,
-  isWhole,
-  type ModeDifference,
-  type Pair,
-} from './pair';
+import { type Compared, compareSection, type Difference, ifIntended, isWhole, type Pair } from './pair';
 import { ignoreFile, isLoadedByService, matcher, xcatRoot } from './places';
 import { namedPaths, type Scope } from './scope';
 
@@ -90,12 +83,9 @@ export function takeoverFileFinding(pair: Pair): DetailedFinding {
   const found = filesFinding(pair, [ofServices, ...named, ...ofXcat], {
     afterFailover: 'xCAT or a service at the virtual address would behave differently',
   });
+  const areVersionsDifferent = own.xcatVersion && other.xcatVersion && own.xcatVersion !== other.xcatVersion;
   // The readiness test has its own rule for the version.
-  if (
-    !hasOtherXcat(pair) ||
-    (isForTakeover && own.xcatVersion && other.xcatVersion && own.xcatVersion !== other.xcatVersion)
-  )
-    return found;
+  if (!hasOtherXcat(pair) || (isForTakeover && areVersionsDifferent)) return found;
   const [mine = 'none', theirs = 'none'] = [own.xcatVersion, other.xcatVersion];
   const versions = warning(
     `xCAT is ${mine} on ${own.node} and ${theirs === mine ? 'another build' : theirs} on ${other.node}, so ${xcatRoot} is not compared`,
@@ -132,6 +122,9 @@ function fromTables(
     : compareSection(pair, section, isMeant);
 }
 
+const notAll = 'not all files were compared';
+const gapAdvice = `if this lasts, see journalctl -u xcatha-compare; share a large tree with --share, or list it in ${ignoreFile}`;
+
 function filesFinding(
   pair: Pair,
   parts: readonly Compared[],
@@ -141,25 +134,17 @@ function filesFinding(
   const isCured = ({ here, there }: Difference) =>
     now !== undefined && ((activeNode === own.node && !here) || (activeNode === other.node && !there));
   const differences = parts.flatMap((part) => part.differences).filter((one) => !(isForTakeover && isCured(one)));
-  const gaps = [...new Set(parts.flatMap((part) => part.gaps))].map(
-    (gap): Finding => ({
-      severity: 'unknown',
-      evidence: `not all files were compared: ${gap}`,
-      remedy: `if this lasts, see journalctl -u xcatha-compare; share a large tree with --share, or list it in ${ignoreFile}`,
-    }),
-  );
+  const gaps = parts.flatMap((part) => part.gaps);
   const pending = parts.flatMap((part) => part.pending);
-  const skipped = pending.map(
-    (why): Finding => ({ severity: 'skipped', evidence: `not all files were compared: ${why}` }),
-  );
+  const uncompared = [
+    ...gaps.map((gap): Finding => ({ severity: 'unknown', evidence: `${notAll}: ${gap}`, remedy: gapAdvice })),
+    ...pending.map((why): Finding => ({ severity: 'skipped', evidence: `${notAll}: ${why}` })),
+  ];
   const directories = parts.flatMap((part) => part.directories);
   if (differences.length + directories.length === 0) {
     const total = (name: 'count' | 'bySize') => parts.reduce((sum, part) => sum + part[name], 0);
     const large = total('bySize') > 0 ? `, ${total('bySize')} above ${contentMiB} MiB only by size` : '';
-    return {
-      ...mergeFindings(ok(`${total('count')} compared with ${other.node}${large}`), ...gaps, ...skipped),
-      pending,
-    };
+    return { ...mergeFindings(ok(`${total('count')} compared with ${other.node}${large}`), ...uncompared), pending };
   }
   const texts = [
     ...differences.map((one) => differenceText(pair, one)),
@@ -186,10 +171,10 @@ function filesFinding(
     [...texts.slice(0, namedLimit.warning), ...(more > 0 ? [`and ${more} more`] : [])].join(', '),
     remedy`${effects.join('; ')}: ${joinRemedies(steps, '; ')}`,
   );
-  return { ...mergeFindings(found, ...gaps, ...skipped), pending, ...(more > 0 && { details: texts }) };
+  return { ...mergeFindings(found, ...uncompared), pending, ...(more > 0 && { details: texts }) };
 }
 
-function modeText({ own, other }: Pair, { name, here, there }: ModeDifference): string {
+function modeText({ own, other }: Pair, { name, here, there }: Difference<number>): string {
   if (here === undefined || there === undefined)
     return `the directory ${nameText(name)} is missing on ${here === undefined ? own.node : other.node}`;
   return `${nameText(name)} has mode ${here.toString(8)} on ${own.node} and ${there.toString(8)} on ${other.node}`;
@@ -213,43 +198,23 @@ function differenceText(pair: Pair, difference: Difference): string {
 /** A note on the other files, the packages, and useless lines of the ignore file. It is never a warning. */
 export function otherFileFinding(pair: Pair): DetailedFinding {
   const { own, other } = pair;
-  const [rest, local, packages] = [
-    compareSection(pair, 'other'),
-    compareSection(pair, 'local'),
-    compareSection(pair, 'packages'),
-  ];
+  const rest = compareSection(pair, 'other');
+  const local = compareSection(pair, 'local');
+  const packages = compareSection(pair, 'packages');
   const beside = (hasOtherXcat(pair) ? (['services'] as const) : (['services', 'xcat'] as const)).map((section) =>
     compareSection(pair, section, (name) => !matters(pair, name)),
   );
   const all = [...beside, rest, local];
   const differences = all.flatMap((one) => one.differences);
   const unmatched = own.unmatched?.filter((pattern) => other.unmatched?.includes(pattern)).map(nameText) ?? [];
-  const partsOf = (
-    differences: readonly Difference[],
-    what: string,
-    differ: string,
-    shorten: (names: string[]) => string[],
-  ) =>
-    Object.entries({
-      [`${what} only on ${own.node}`]: differences.filter(({ there }) => !there),
-      [`${what} only on ${other.node}`]: differences.filter(({ here }) => !here),
-      [`${what} ${differ}`]: differences.filter(({ here, there }) => here && there),
-    }).flatMap(([heading, some]) =>
-      some.length > 0
-        ? `${heading}: ${sampleText(shorten(some.map(({ name }) => nameText(name))), namedLimit.note)}`
-        : [],
-    );
   const modes = all.flatMap((one) => one.directories).map((one) => modeText(pair, one));
+  const gaps = new Set([rest, local, packages].flatMap((one) => [...one.gaps, ...one.pending]));
   const parts = [
-    ...partsOf(differences, 'files', 'that differ', byDirectory),
+    ...differenceNotes(pair, differences, 'files'),
     ...(modes.length > 0 ? [sampleText(modes, namedLimit.note)] : []),
-    ...partsOf(packages.differences, 'packages', 'in other versions', (names) => names),
+    ...differenceNotes(pair, packages.differences, 'packages'),
     ...(unmatched.length > 0 ? [`lines of ${ignoreFile} that match nothing: ${sampleText(unmatched)}`] : []),
-    ...new Set(
-      [rest, local, packages]
-        .flatMap((one) => [...one.gaps, ...one.pending])
-        .map((gap) => `not all were compared: ${gap}`),
-    ),
+    ...[...gaps].map((gap) => `not all were compared: ${gap}`),
   ];
   if (parts.length === 0)
     return ok(`${rest.count + local.count} files and ${packages.count} packages compared with ${other.node}`);
@@ -266,13 +231,21 @@ export function otherFileFinding(pair: Pair): DetailedFinding {
   };
 }
 
+/** Names a few of those that only this host has, that only the other has, and that differ. */
+function differenceNotes({ own, other }: Pair, all: readonly Difference[], what: 'files' | 'packages'): string[] {
+  const byHeading = {
+    [`only on ${own.node}`]: all.filter(({ there }) => !there),
+    [`only on ${other.node}`]: all.filter(({ here }) => !here),
+    [what === 'files' ? 'that differ' : 'in other versions']: all.filter(({ here, there }) => here && there),
+  };
+  return Object.entries(byHeading).flatMap(([heading, some]) => {
+    const names = byDirectory(some.map(({ name }) => nameText(name)));
+    return names.length > 0 ? `${what} ${heading}: ${sampleText(names, namedLimit.note)}` : [];
+  });
+}
+
 /** Several files below one directory, such as /etc/slurm, become that directory, with their number. */
 function byDirectory(names: readonly string[]): string[] {
-  const groups = new Map<string, string[]>();
-  for (const name of names) {
-    const top = /^(\/usr\/local|\/opt\/xcat|\/\w+)\/[^/]+\//.exec(name)?.[0] ?? name;
-    groups.set(top, groups.get(top) ?? []);
-    groups.get(top)?.push(name);
-  }
+  const groups = groupedBy(names, (name) => /^(\/usr\/local|\/opt\/xcat|\/\w+)\/[^/]+\//.exec(name)?.[0] ?? name);
   return [...groups].flatMap(([top, some]) => (some.length > 2 ? `${top} (${some.length} files)` : some));
 }

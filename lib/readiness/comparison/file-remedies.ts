@@ -2,7 +2,7 @@ import { guarded, isNodeTest, onlyOnNode, type Remedy, remedy } from '../../clus
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { shellWord } from '../../host/programs/shell-word';
 import { exportPrefix, type Host, onOtherStorage } from './listing';
-import type { Difference, ModeDifference, Pair } from './pair';
+import type { Difference, Pair } from './pair';
 import { isAccountFile, isListedForOneHost } from './places';
 
 // A digest and a time do not tell which host is right, so the administrator gets both choices. A command may be pasted much later, or on
@@ -86,7 +86,7 @@ function fileTest(file: string, entry: Fingerprint | undefined): string {
 }
 
 /** For a directory, the command that gives each host the state of the other. rmdir leaves one that has got files since. */
-export function modeChoices({ own, other }: Pair, { name, here, there }: ModeDifference): Remedy[] {
+export function modeChoices({ own, other }: Pair, { name, here, there }: Difference<number>): Remedy[] {
   if (unprintable.test(name)) return [];
   const directory = shellWord(name);
   const choice = (at: Host, mode: number | undefined, model: Host, wanted: number | undefined) => {

@@ -106,7 +106,7 @@ export async function measure(given: Given, key: Buffer, kept: Memory, deadline:
   const routes = await readRoutes(deadline);
   const listing: Listing = {
     ...{ ...given, scope, ignored, xcatVersion, jobs: jobs.value, owners },
-    sections: { ...files, services: joined(files.services, { files: exports }), packages: versions },
+    sections: { ...files, services: joined(files.services, exports), packages: versions },
     namingHosts: [...printer.words].filter(([, words]) => words.some(hosts.isOfHost)).map(([name]) => name),
     forwarding: forwarding(),
     routes: routes.length > routeLimit ? undefined : routes,
@@ -175,7 +175,7 @@ async function listFiles(
   const elsewhere = (paths: readonly string[], nameOf = (path: string) => path): Fingerprints => {
     const moving = [...scope.following, ...(scope.mounted ?? [])];
     const found = paths.filter((path) => !isBelow(path, moving) && isSkipped(path, skipped));
-    return { files: Object.fromEntries(found.map((path) => [nameOf(path), [onOtherStorage, 0]])) };
+    return untimed(found.map((path) => [nameOf(path), onOtherStorage]));
   };
   const credentialsOf = ([user, home]: readonly [string, string]) => {
     const name = `~${user}/.xcat`;
@@ -218,6 +218,11 @@ function joined(first: Fingerprints, ...others: readonly Fingerprints[]): Finger
   };
 }
 
+/** For what has no modification time. */
+function untimed(entries: readonly (readonly [name: string, digest: string])[]): Fingerprints {
+  return { files: Object.fromEntries(entries.map(([name, digest]) => [name, [digest, 0]])) };
+}
+
 /** For a user's files, whose home may be elsewhere on another host. */
 function asOneEntry(name: string, { files, gap, isBehind }: Fingerprints): Fingerprints {
   const found = Object.values(files);
@@ -228,26 +233,18 @@ function asOneEntry(name: string, { files, gap, isBehind }: Fingerprints): Finge
 /** These follow the management node only if compute nodes accept them, so they need other names than the exempt paths. */
 function furtherRootKeys(printer: Fingerprinter, skipped: readonly string[]): Fingerprints {
   const inputs = new Inputs(skipped.filter((path) => !path.startsWith('/root/.ssh/')));
-  const keys = ['id_ecdsa', 'id_ed25519'].flatMap((name) => {
+  const keys = ['id_ecdsa', 'id_ed25519'].flatMap((name): [string, string][] => {
     const key = inputs.text(`/root/.ssh/${name}`);
-    return key === undefined ? [] : [[`~root/.ssh/${name}`, [printer.digestOf(name, key), 0]]];
+    return key === undefined ? [] : [[`~root/.ssh/${name}`, printer.digestOf(name, key)]];
   });
-  return { files: Object.fromEntries(keys) };
+  return untimed(keys);
 }
 
 /** The lines of shared paths follow the management node, so the files of exportfs are compared by path. */
-function ownExports(
-  printer: Fingerprinter,
-  all: readonly NfsExport[],
-  following: readonly string[],
-): Fingerprints['files'] {
+function ownExports(printer: Fingerprinter, all: readonly NfsExport[], following: readonly string[]): Fingerprints {
   const own = all.filter(({ path }) => !isBelow(path, following));
-  return Object.fromEntries(
-    own.map(({ path }) => {
-      const digest = printer.digestOf(path, JSON.stringify(own.filter((one) => one.path === path)));
-      return [exportPrefix + path, [digest, 0]];
-    }),
-  );
+  const digestOf = (path: string) => printer.digestOf(path, JSON.stringify(own.filter((one) => one.path === path)));
+  return untimed(own.map(({ path }) => [exportPrefix + path, digestOf(path)]));
 }
 
 /** A package's version stands for its digest. */
@@ -258,7 +255,7 @@ async function listPackages(
 ): Promise<Packages> {
   for (const path of packageDatabases) inputs.watch(path);
   const { versions, owners } = await installedPackages(isCompared, deadline);
-  return { files: Object.fromEntries([...versions].map(([name, version]) => [name, [version, 0]])), owners };
+  return { ...untimed([...versions]), owners };
 }
 
 /** The kernel's settings for routing packets of other hosts. */

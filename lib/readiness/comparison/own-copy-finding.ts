@@ -11,11 +11,8 @@ export function ownCopyFinding({ own, other, activeNode }: Pair): Finding {
     if (!ownCopy || node === activeNode) return [];
     const { files, count, isSearched, gap } = ownCopy;
     const gaps: Finding[] = gap ? [{ severity: 'unknown', evidence: `on ${node}, ${gap}` }] : [];
-    if (count === 0)
-      return [
-        isSearched ? ok(`nothing on ${node}`) : { severity: 'skipped', evidence: `${node} is still searching` },
-        ...gaps,
-      ];
+    if (count === 0 && isSearched) return [ok(`nothing on ${node}`), ...gaps];
+    if (count === 0) return [{ severity: 'skipped', evidence: `${node} is still searching` }, ...gaps];
     const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
     const command = transferCommand(node, activeNode ?? (node === own.node ? other : own).node, ownCopy);
     const advice = remedy`the shared data does not have these writes; on ${node}, bring them over: ${command}; what remains is older than the shared file: compare the two`;

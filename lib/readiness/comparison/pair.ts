@@ -26,18 +26,11 @@ export function pairOf(own: Host, other: Host, activeNode: string | undefined, i
   return { own, other, activeNode, scope, isExempt, isForTakeover };
 }
 
-/** A name that one host lacks, or that differs. */
-export interface Difference {
+/** A name that one host lacks, or that differs. `T` is what a host has of it: a file's fingerprint, or a directory's mode. */
+export interface Difference<T = Fingerprint> {
   readonly name: string;
-  readonly here: Fingerprint | undefined;
-  readonly there: Fingerprint | undefined;
-}
-
-/** A directory's mode on each host. */
-export interface ModeDifference {
-  readonly name: string;
-  readonly here: number | undefined;
-  readonly there: number | undefined;
+  readonly here: T | undefined;
+  readonly there: T | undefined;
 }
 
 export interface Compared {
@@ -45,7 +38,7 @@ export interface Compared {
   /** How many of these count only by their size. */
   readonly bySize: number;
   readonly differences: readonly Difference[];
-  readonly directories: readonly ModeDifference[];
+  readonly directories: readonly Difference<number>[];
   /** Why some files were not compared. */
   readonly gaps: readonly string[];
   /** The same, where the next measurement will compare them. */

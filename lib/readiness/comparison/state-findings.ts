@@ -70,10 +70,8 @@ export function routeFinding(pair: Pair): Finding {
     };
   };
   const ofNetworks = networks.flatMap((network) => difference(network));
-  const settled = routeFinder([
-    ...ofNetworks,
-    ...(scope.tables?.networks ?? []).filter(isExempt).map((to) => ({ to })),
-  ]);
+  const exempt = (scope.tables?.networks ?? []).filter(isExempt).map((to) => ({ to }));
+  const settled = routeFinder([...ofNetworks, ...exempt]);
   const ofAddresses = Object.entries((areListed && scope.tables?.managed) ?? {})
     .flatMap(([column, addresses]) => addresses.flatMap((ip) => (settled(ip) ? [] : difference(ip, column))))
     .filter(({ to }) => !isExempt(to));
