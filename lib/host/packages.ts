@@ -103,11 +103,8 @@ export async function notAsPackaged(paths: readonly string[], deadline: Deadline
   return paths.filter((path) => {
     const digest = digests.get(path);
     if (digest === undefined) return true;
-    return (
-      createHash(digest.length === 32 ? 'md5' : 'sha256')
-        .update(readFileSync(path))
-        .digest('hex') !== digest
-    );
+    const hash = createHash(digest.length === 32 ? 'md5' : 'sha256');
+    return hash.update(readFileSync(path)).digest('hex') !== digest;
   });
 }
 

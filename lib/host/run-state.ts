@@ -43,7 +43,7 @@ export function forget(name: string): void {
 }
 
 /** Removes temporary files whose writer is gone. Their names end with the writer's PID. Throws system errors. */
-export function dropLeftovers(): void {
+function dropLeftovers(): void {
   for (const file of filesHere()) {
     const writer = /^\..*\.(\d+)$/.exec(file)?.[1];
     if (writer !== undefined && !existsSync(`/proc/${writer}`))

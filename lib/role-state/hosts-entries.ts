@@ -104,20 +104,10 @@ function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
   if (!making) return record;
   const now = hostsText(record).split('\n');
   const [wasThere, isThere] = [among(making), among(now)];
-  const made = union(
-    record.made ?? [],
-    now.filter((line) => !wasThere(line) && addressOf(line) !== ''),
-  );
-  return {
-    ...record,
-    made,
-    ...(record.hidden && {
-      hidden: union(
-        record.hidden,
-        making.filter((line) => !isThere(line)),
-      ),
-    }),
-  };
+  const written = now.filter((line) => !wasThere(line) && addressOf(line) !== '');
+  const replaced = making.filter((line) => !isThere(line));
+  const made = union(record.made ?? [], written);
+  return { ...record, made, ...(record.hidden && { hidden: union(record.hidden, replaced) }) };
 }
 
 /** Records the nodes that xCAT knows now. Their lines belong to the management node, whoever wrote them. */
@@ -177,10 +167,8 @@ function repairedText({ lines, restored = [], made = [] }: HostsRecord): string 
     end === '' ? text === '' : end.endsWith('\0') || known.some((line) => line !== end && line.startsWith(end));
   if (!isCut) return undefined;
   const isKnown = among(known);
-  return withLinesAppended(
-    lines.join('\n'),
-    left.filter((line) => !isKnown(line) && !isMarker(line)),
-  );
+  const survivors = left.filter((line) => !isKnown(line) && !isMarker(line));
+  return withLinesAppended(lines.join('\n'), survivors);
 }
 
 function safeToRemove(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {

@@ -20,8 +20,9 @@ export async function holdClients(states: readonly VipState[], { deadline, log }
   );
 }
 
+/** Removes the rules of holdClients, if there are any. */
 export async function endHold(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  await allowRefusals(ip, deadline).catch((error: unknown) =>
+  await removeTable(tableOf(ip), deadline).catch((error: unknown) =>
     log.warning(`the nftables table for ${ip} was not removed; it blocks nothing: ${messageOf(error)}`),
   );
 }
@@ -37,7 +38,7 @@ export async function endHold(ip: string, { deadline, log }: ActionContext): Pro
 export const firstDynamicPort = 32_768;
 
 /** Drops the refusals that `ip` sends to other hosts, for `ms` from now. Does nothing without nft. @throws Failure as runOk. */
-export function suppressRefusals(ip: string, ms: number, deadline: Deadline): Promise<void> {
+function suppressRefusals(ip: string, ms: number, deadline: Deadline): Promise<void> {
   const [header, type, icmp] = familyOf(ip) === 6 ? ['ip6', 'ipv6_addr', 'icmpv6'] : ['ip', 'ipv4_addr', 'icmp'];
   const fromAddress = `oifname != "lo" ${header} saddr @address`;
   // A reset that answers a SYN has the sequence number 0; those that end a connection still pass.
@@ -50,11 +51,6 @@ export function suppressRefusals(ip: string, ms: number, deadline: Deadline): Pr
     }
   `;
   return replaceTable(tableOf(ip), body, deadline);
-}
-
-/** Removes the rules of suppressRefusals, if there are any. @throws Failure as runOk. */
-export function allowRefusals(ip: string, deadline: Deadline): Promise<void> {
-  return removeTable(tableOf(ip), deadline);
 }
 
 function tableOf(ip: string): string {

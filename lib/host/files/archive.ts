@@ -44,14 +44,8 @@ export async function pack(file: string, trees: Trees, stop: AbortSignal): Promi
     pseudoPathsIn(top + path, mounts).map((below) => `${literalPattern(path + below)}/*`),
   );
   const args = [
-    ...[
-      '--create',
-      `--file=${file}`,
-      '--format=posix',
-      '--sparse',
-      '--warning=no-file-ignored',
-      ...attributeFlags(top),
-    ],
+    ...['--create', `--file=${file}`, '--format=posix', '--sparse', '--warning=no-file-ignored'],
+    ...attributeFlags(top),
     // These options apply to the names that follow them.
     ...[`--directory=${top}`, '--no-recursion', '--null', '--files-from=-'],
     ...(paths.length === 0 ? [] : ['--recursion', '--no-unquote', ...excluding([...excluded, ...pseudo])]),

@@ -39,7 +39,7 @@ export function readConfigFiles(...paths: readonly string[]): ConfigFiles {
 }
 
 /** One file; undefined if it is missing or a directory. Throws as readLocalFile. */
-export function readConfigFile(path: string): string | undefined {
+function readConfigFile(path: string): string | undefined {
   return attempt(() => readLocalFile(path, 'latin1'), 'EISDIR');
 }
 

@@ -1,24 +1,19 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withPathInErrors } from '../../ocf/failure';
-import { dropLeftovers, runStateDirectory } from '../run-state';
+import { withPrivateDirectory } from '../run-state';
 import { isGarbled, readSmallFile, textLines } from './text-file';
 
 /**
  * Runs `work` with the path of a temporary file that holds a secret, in memory and readable only by root. A file left by a killed process
  * is removed by the next call or by the agent's stop. Throws system errors and what `work` throws.
  */
-export async function withSecretFile<T>(text: string, work: (path: string) => Promise<T>): Promise<T> {
-  const directory = runStateDirectory();
-  mkdirSync(directory, { recursive: true, mode: 0o700 });
-  dropLeftovers();
-  const path = join(directory, `.secret.${crypto.randomUUID()}.${process.pid}`);
-  try {
-    withPathInErrors(path, () => writeFileSync(path, text, { mode: 0o600, flag: 'wx' }));
-    return await work(path);
-  } finally {
-    rmSync(path, { force: true });
-  }
+export function withSecretFile<T>(text: string, work: (path: string) => Promise<T>): Promise<T> {
+  return withPrivateDirectory((directory) => {
+    const path = join(directory, 'secret');
+    withPathInErrors(path, () => writeFileSync(path, text, { mode: 0o600 }));
+    return work(path);
+  });
 }
 
 /**

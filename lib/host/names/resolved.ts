@@ -64,11 +64,6 @@ export async function removeResolvedServer(ip: string, deadline: Deadline): Prom
 
 /** Parses the output of `resolvectl dns`, such as `Link 2 (eth0): 10.0.0.1 10.0.0.2`. A long list continues on indented lines. */
 export function serversByLink(text: string): Map<string, string[]> {
-  const lines = text.replace(/\n\s+/g, ' ').split('\n');
-  return new Map(
-    lines.flatMap((line): [string, string[]][] => {
-      const [, nic, servers] = /^Link \d+ \((.+?)\):(.*)$/.exec(line) ?? [];
-      return nic === undefined ? [] : [[nic, (servers ?? '').split(/\s+/).filter((word) => word !== '')]];
-    }),
-  );
+  const links = text.replace(/\n\s+/g, ' ').matchAll(/^Link \d+ \((.+?)\):(.*)$/gm);
+  return new Map([...links].map(([, nic = '', servers = '']) => [nic, servers.match(/\S+/g) ?? []]));
 }

@@ -2,8 +2,9 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { addAddress, type HeldAddress, heldIpv6, placesText, removeAddress } from './addresses';
 import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
-import { familyOf, hostPartProblem, prefixLength, sameNetwork } from './ip-address';
+import { familyOf, hostPartProblem, prefixLength } from './ip-address';
 import { otherHostAnswering } from './neighbours';
+import { ownAddressBeside } from './virtual-address';
 
 /**
  * Determines the interface, prefix and label of a virtual address. Values that were not given come from the connected network that contains
@@ -20,12 +21,7 @@ export function addressPlacement(
   if (asked && linkState(asked.nic) === 'absent') {
     throw new Failure('nic-absent', `there is no interface ${asked.nic} on this node`);
   }
-  const network = held.find(
-    (address) =>
-      address.ip !== ip &&
-      (asked === undefined || address.nic === asked.nic) &&
-      sameNetwork(address.ip, ip, address.prefix),
-  );
+  const network = ownAddressBeside({ ip, nic: asked?.nic }, held);
   const nic = asked?.nic ?? network?.nic;
   const prefix = netmask === undefined ? network?.prefix : prefixLength(netmask);
   if (nic === undefined || prefix === undefined) {

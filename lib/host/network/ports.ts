@@ -50,10 +50,8 @@ export function listeningPorts(known: readonly Listener[] = []): ListeningPorts 
 
 /** The process that listens on a port; undefined when none does, or the kernel itself. */
 export function whoListens(protocol: Protocol, port: number): number | undefined {
-  return holderOf(
-    socketsOf(protocol).filter((socket) => socket.port === port),
-    allProcesses(),
-  );
+  const sockets = socketsOf(protocol).filter((socket) => socket.port === port);
+  return holderOf(sockets, allProcesses());
 }
 
 function holderOf(sockets: readonly Socket[], pids: readonly number[]): number | undefined {

@@ -99,7 +99,6 @@ export async function writeClientRecords(
   const isNew = !existsSync(file);
   if (tracker === undefined || (records.length === 0 && (isNew || mode === 'add'))) return;
   const input = records.map((record) => `${record}\n`).join('');
-  const write = () => runOk('perl', ['-e', writing, tracker, file, mode], { deadline, timeoutMs: limitMs, input });
   if (isNew && tracker === 'nfsdcltrack') await runOk(tracker, ['init'], { deadline, timeoutMs: limitMs });
   if (isNew && tracker === 'nfsdcld') {
     await startUnit(tracker, deadline);
@@ -107,5 +106,5 @@ export async function writeClientRecords(
     const isReady = async () => existsSync(file) && (await readClientRecords(deadline).then(Boolean, () => false));
     await waitUntil(isReady, deadline.within(limitMs));
   }
-  await write();
+  await runOk('perl', ['-e', writing, tracker, file, mode], { deadline, timeoutMs: limitMs, input });
 }

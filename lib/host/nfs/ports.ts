@@ -36,11 +36,8 @@ export async function lockdRuns(deadline: Deadline): Promise<boolean> {
 
 /** Blocks other hosts from the NFS ports of an address. @throws Failure as runOk. */
 export async function blockNfs(ip: string, deadline: Deadline): Promise<void> {
-  await replaceTable(
-    tableOf(ip),
-    await dropRules(`${familyOf(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`, '', deadline),
-    deadline,
-  );
+  const destination = `${familyOf(ip) === 6 ? 'ip6' : 'ip'} daddr ${ip}`;
+  await replaceTable(tableOf(ip), await dropRules(destination, '', deadline), deadline);
 }
 
 /** @throws Failure as runOk. */

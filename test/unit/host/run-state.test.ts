@@ -75,10 +75,10 @@ test('run state with missing or mistyped fields is treated as absent', async (t)
   t.strictSame(memory.recall('xcat-vip'), { ip: '10.0.0.1', nics: [] });
 });
 
-test("a secret file is named after its writer's pid, and removed after use", async (t) => {
+test("a secret file's directory is named after its writer's pid, and removed after use", async (t) => {
   const directory = fixture(t);
   await withSecretFile('secret', async (path) => {
-    t.match(path, new RegExp(`\\.${process.pid}$`));
+    t.match(path, new RegExp(`\\.${process.pid}/secret$`));
     t.equal(readFileSync(path, 'utf8'), 'secret');
   });
   t.strictSame(readdirSync(directory), ['value.json']);
