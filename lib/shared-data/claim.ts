@@ -50,16 +50,17 @@ async function claim(
   const found = await readOwner(directory, deadline);
   const former =
     found && !isFree(found, me) ? await awaitFormerOwner(directory, found, me, ownerTimeoutMs, deadline, log) : found;
-  let space = await drawOnReserve(directory, database, deadline, log);
-  // Writes must not wait for a pause or a lease to end: the decision to take over would be out of date by then.
+  // From here on nothing may wait for a pause or a lease to end: the decision to take over would be out of date by then.
   const soon = () => sharedStorage(directory, deadline.within(writeMs));
+  const makeRoom = (isFull: boolean) => drawOnReserve(directory, database, deadline.within(3 * writeMs), log, isFull);
+  let space = await makeRoom(false);
   // The file system's figures may not show that it is full, as under a quota.
   const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
     const attempt = () => soon().write(path, text);
     await attempt().catch(async (error: unknown) => {
       if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
       space = undefined;
-      await drawOnReserve(directory, database, deadline, log, true);
+      await makeRoom(true);
       await lastResort?.();
       await attempt();
     });
@@ -166,9 +167,12 @@ async function waitForSilence(
     // Leave enough time to report the failure.
     if (deadline.remaining() < Math.min(3 * pauseMs, silence.remaining())) throw refuse(owner, 'which is alive');
     await silence.sleep(pauseMs);
+    const inTime = Deadline.in(storageLimitMs);
     const now = await readOwner(directory, deadline);
     if (!now || isFree(now, me)) return now;
     const next = await readSequence(now);
+    // While the storage pauses, a live owner cannot write either.
+    if (inTime.passed()) silence = Deadline.in(ownerTimeoutMs);
     if (now.claim === owner.claim && next === sequence) continue;
     if (!me.byCluster) throw refuse(now, 'which is alive');
     if (owner === first) log.info(`${now.node} is alive, and may be about to release ${directory}: still waiting`);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
 import { setSelfCommand } from '../../../lib/host/programs/self';
+import { SharedStorage } from '../../../lib/host/storage/storage';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { takeOwnership } from '../../../lib/shared-data/claim';
 import {
@@ -76,6 +77,21 @@ test('data is not taken while its owner is alive, and the error names the owner'
   t.equal(failure.id, 'owned');
   t.match(failure.message, /is owned by node mn2, which is alive/);
   t.equal(read().node, 'mn2', 'nothing was written');
+});
+
+test("a pause of the storage does not count as the owner's silence", async (t) => {
+  const { take, read, shared, clock } = fixture(t, other);
+  const heartbeat = join(shared, '.xcatha', 'owner.alive.mn2');
+  writeFileSync(heartbeat, '7');
+  const { read: readShared } = SharedStorage.prototype;
+  // One read waits for 40 s, and is answered just before the owner's blocked write.
+  t.capture(SharedStorage.prototype, 'read', async function (path: string) {
+    if (clock.now() === 1000) await Deadline.in(40_000).sleep(40_000);
+    return readShared.call(this, path);
+  });
+  clock.after(41_500, () => writeFileSync(heartbeat, '8'));
+  await t.rejects(take(30_000, Deadline.in(170_000)), { id: 'owned' });
+  t.equal(read().node, 'mn2');
 });
 
 test('a start by the cluster keeps waiting for a live owner, which may be about to release', async (t) => {
