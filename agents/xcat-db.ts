@@ -64,9 +64,11 @@ type Known = KnownValues<typeof parameters>;
 /** Records that the resource is started on this node. Processes cannot show that: a server may die, and SQLite has none. */
 const memory = new ResourceMemory<{ readonly database: string }>('db', definition.name, { database: 'string' });
 
+const isStarted = (id: string): boolean => memory.recall(id) !== undefined;
+
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor }),
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, isStarted }),
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {

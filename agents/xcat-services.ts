@@ -100,9 +100,11 @@ service is left running, and restores the node's own entries and key.`,
 
 type Values = ParameterValues<typeof parameters>;
 
+const isStarted = (id: string): boolean => recallRunning(id) !== undefined;
+
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor }),
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, isStarted }),
 };
 
 async function start(values: Values, context: ActionContext): Promise<void> {

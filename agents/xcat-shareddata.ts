@@ -99,9 +99,11 @@ Stop detaches them and restores the local directories, even when the storage doe
 
 type Values = ParameterValues<typeof parameters>;
 
+const isStarted = (id: string): boolean => attachedBy(id) !== undefined;
+
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate }),
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate, isStarted }),
 };
 
 /** Rejects a shared directory that lies inside one of the paths to attach. */

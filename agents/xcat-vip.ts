@@ -134,9 +134,11 @@ nameserver, host names looked up in files first. Stop undoes these changes. If a
 
 type Values = ParameterValues<typeof parameters>;
 
+const isStarted = (id: string): boolean => vipState.recall(id) !== undefined;
+
 export const agent: Agent<typeof parameters> = {
   definition,
-  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate }),
+  actions: withStallTimeout<typeof parameters>({ start, stop, monitor, validate, isStarted }),
 };
 
 function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {

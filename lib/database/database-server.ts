@@ -201,8 +201,8 @@ async function shutDownServer(
   wasKilled = false,
 ): Promise<void> {
   // A stopped process (SIGSTOP) reacts to no signal but SIGKILL.
-  const hangs = unitProcesses(unit).some(isSuspended) || hasStalled(unit);
-  endStandstill(unit);
+  const hangs = unitProcesses(unit).some(isSuspended) || hasStalled('database');
+  endStandstill('database');
   if (hangs || wasKilled) await stopUnit(unit, deadline, hungMs);
   else await stopUnit(unit, deadline, deadline.remaining() * gracefulFraction, kind.immediateStopSignal);
   if (data === undefined) return;
@@ -236,8 +236,8 @@ async function monitor(
   if (connection && !facts.problem)
     facts = { ...facts, mistake: await pendingMistake(kind, server, connection, context) };
   const isTimed = isWaitedFor(facts) && !facts.lock;
-  if (connection && !isTimed) endStandstill(server.unit);
-  const standstill = isTimed ? noteStandstill(server.unit, progressOf(kind, server.unit)) : undefined;
+  if (connection && !isTimed) endStandstill('database');
+  const standstill = isTimed ? noteStandstill('database', progressOf(kind, server.unit)) : undefined;
   const diagnosis = decide({ ...facts, standstill, load: facts.problem && measuredLoad() });
   if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
   return diagnosis;

@@ -58,6 +58,8 @@ export interface AgentActions<T extends ParameterTable> {
   /** Receives only the valid parameters, because an invalid one must never make a stop fail. */
   stop(values: KnownValues<T>, context: ActionContext): Promise<void>;
   monitor(values: ParameterValues<T>, context: ActionContext): Promise<Outcome>;
+  /** Whether a start on this node is on record. A probe that runs out of time is then only degraded. */
+  isStarted?(instance: string): boolean;
   /** Checks combinations of parameters without examining the system. Returns the problem, if any. */
   validate?(values: ParameterValues<T>): string | undefined;
 }

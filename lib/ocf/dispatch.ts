@@ -111,7 +111,7 @@ async function runClusterAction<T extends ParameterTable>(
       `${action} did not finish in time${around.load ? ` (${around.load()})` : ''}${advice}`,
     );
   } catch (error) {
-    return finish(outcomeOf(error, action, context));
+    return finish(outcomeOf(error, action, !context.isProbe || agent.actions.isStarted?.(instance) === true));
   } finally {
     await log.flush();
   }
@@ -164,10 +164,10 @@ async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: Actio
   }
 }
 
-function outcomeOf(error: unknown, action: string, { isProbe }: ActionContext): Outcome {
+function outcomeOf(error: unknown, action: string, runsHere: boolean): Outcome {
   if (error instanceof Failure) {
-    // "Degraded" also says that the resource runs here, which a probe that ran out of time does not know.
-    const isUnknown = isProbe && ['timeout', 'command-timeout'].includes(error.id);
+    // "Degraded" also says that the resource runs here, which a probe that ran out of time may not know.
+    const isUnknown = !runsHere && ['timeout', 'command-timeout'].includes(error.id);
     const isDegraded = action === 'monitor' && exitReasons[error.id].onlyDegrades && !isUnknown;
     return { code: isDegraded ? ReturnCode.degraded : error.code, id: error.id, reason: error.message };
   }

@@ -1,5 +1,6 @@
-import { closeSync } from 'node:fs';
+import { closeSync, openSync, rmSync } from 'node:fs';
 import { raceTimeout } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
 import { contentOf, scratchFile } from '../files/scratch-file';
 import { usesSeparateProcessGroups } from './run';
 
@@ -52,23 +53,25 @@ async function startChild(
 /**
  * Runs a small program and returns its output. If it has not ended within `limitMs`, it is abandoned and its PID is returned. Its streams
  * are files in memory rather than pipes: Node's streams are slow to load, and a pipe could be left open. `overtime` is called when the
- * limit has passed, and extends the limit until it returns.
+ * limit has passed, and extends the limit until it returns. With `errorFile`, the errors of an abandoned child can be read there later.
  */
 export async function runChild(
   words: readonly string[],
   input: string | undefined,
   limitMs: number,
   overtime?: (pid: number, exited: Promise<unknown>) => Promise<void>,
+  errorFile?: string,
 ): Promise<ChildResult | { readonly late: number | undefined }> {
   const stdin = input === undefined ? 'ignore' : scratchFile(input);
   const stdout = scratchFile();
-  const stderr = scratchFile();
+  const stderr = (errorFile && attempt(() => openSync(errorFile, 'w+', 0o600))) || scratchFile();
   try {
     const { pid, exited } = await startChild(words, [stdin, stdout, stderr]);
     let code = await raceTimeout(exited, limitMs, 'late');
     if (code === 'late' && pid !== undefined && overtime)
       code = await overtime(pid, exited).then(() => raceTimeout(exited, 0, 'late'));
     if (code === 'late') return { late: pid };
+    if (errorFile) rmSync(errorFile, { force: true });
     return { code, stdout: contentOf(stdout), stderr: code === 0 ? '' : contentOf(stderr) };
   } finally {
     for (const file of [stdin, stdout, stderr]) if (typeof file === 'number') closeSync(file);

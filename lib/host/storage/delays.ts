@@ -52,13 +52,17 @@ async function staysAsleep(pid: number, exited: Promise<unknown>): Promise<boole
 /** Reserved for the rest of a start or stop that has waited in vain, ms. */
 const finishingMs = 15_000;
 
+function patienceOf(action: RunningAction, deadline: Deadline): Deadline {
+  return deadline.within(action.deadline.reserving(finishingMs).remaining());
+}
+
 /** A start or a stop waits for a child until it has stood still for `stall_timeout`. Returns whether it has ended. */
 export async function outwait(directory: string, child: ProcessIdentity, deadline: Deadline): Promise<boolean> {
   const action = patientAction();
   const isOver = () => !stillRuns(child) || noteChildStandstill(directory, child.pid).isTooLong;
   if (action && !isOver()) {
     const withdraw = announce(action, `waiting for the storage under ${directory} (${measuredLoad()})`);
-    await waitUntil(isOver, deadline.within(action.deadline.reserving(finishingMs).remaining())).finally(withdraw);
+    await waitUntil(isOver, patienceOf(action, deadline)).finally(withdraw);
   }
   return !stillRuns(child);
 }
@@ -68,8 +72,6 @@ const retrySeconds = 45;
 const pauseMs = 5000;
 /** How long a busy server may take for a write, ms. */
 const writeLimitMs = 15_000;
-/** Reserved for the exit reason, ms. */
-const reportingMs = 1000;
 
 /**
  * An NFSv4 server delays access to a file while another client holds a delegation or a lock on it: if that client is dead, until its lease
@@ -86,7 +88,7 @@ async function awaitLease(
   const works = await acceptsWrites(mount, limit.remaining());
   if ((await endsWithin(limit.remaining())) || !works || !action) return works;
   const lease = leaseSeconds(mount);
-  const patience = deadline.reserving(reportingMs).within(1000 * (lease + retrySeconds));
+  const patience = patienceOf(action, deadline).within(1000 * (lease + retrySeconds));
   if (patience.passed()) return true;
   const cause = `it keeps the delegations and locks of a failed node until their lease of ${lease} s expires`;
   const withdraw = announce(action, `waiting for the NFS server to release ${subject}: ${cause}`);

@@ -9,7 +9,14 @@ import { measuredLoad, patientAction, runningAction } from '../standstill';
 import type { Delay } from './delays';
 import { type Mount, mountBehindLinks, readMounts } from './mounts';
 import type { ChildRequest } from './storage-child';
-import { endChildStandstill, noteChildStandstill, rememberStuckChild, stuckChild } from './stuck-child';
+import {
+  endChildStandstill,
+  lateErrorFile,
+  noteChildStandstill,
+  rememberStuckChild,
+  stuckChild,
+  takeLateError,
+} from './stuck-child';
 
 /** What is asked of shared storage. */
 type StorageRequest =
@@ -86,7 +93,10 @@ export class SharedStorage {
     const tool = toolFor(request, limit);
     const subject = 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory;
     const mayOutlive = runningAction() !== undefined && isHarmlessWhenLate(request);
-    const answer = tool.read(await boundedChild(directory, { ...tool, subject, mayOutlive }, deadline, limitMs));
+    const isHeartbeat = mayOutlive && request.op === 'overwrite';
+    const answer = tool.read(
+      await boundedChild(directory, { ...tool, subject, mayOutlive, isHeartbeat }, deadline, limitMs),
+    );
     if ('error' in answer) throw failureOf(directory, answer.error);
     return answer as StorageAnswer<R['op']>;
   }
@@ -123,13 +133,18 @@ interface Job extends Pick<Tool, 'command' | 'input'> {
   readonly subject: string;
   /** The child is not killed when it is abandoned. Its end then shows that the storage is slow, and not dead. */
   readonly mayOutlive?: boolean;
+  /** If the last one has failed after it was abandoned, its error is the answer to this one. */
+  readonly isHeartbeat?: boolean;
 }
 
 async function boundedChild(directory: string, job: Job, deadline: Deadline, limitMs: number): Promise<ChildResult> {
-  const { command, input, subject, mayOutlive } = job;
+  const { command, input, subject, mayOutlive, isHeartbeat } = job;
   const earlier = stuckChild(directory);
   if (earlier && !(await (await import('./delays.js')).outwait(directory, earlier, deadline)))
     throw lateFailure('storage', directory, subject, earlier.pid);
+  // A start or a stop finds out for itself, and leaves no old error to the next monitor.
+  const lateError = isHeartbeat || patientAction() ? takeLateError(directory) : undefined;
+  if (isHeartbeat && lateError) return { code: 1, stdout: '', stderr: lateError };
   const ms = deadline.limit(limitMs);
   const request = { directory, subject, mount: nfs4MountOf(directory), limit: deadline.within(ms), ms, deadline };
   let delay = 'host' as Delay;
@@ -137,7 +152,13 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
     delay = await (await import('./delays.js')).awaitLateChild(request, pid, exited);
   };
   // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
-  const answer = await runChild(command, input, request.mount ? ms / 2 : ms, overtime);
+  const answer = await runChild(
+    command,
+    input,
+    request.mount ? ms / 2 : ms,
+    overtime,
+    isHeartbeat ? lateErrorFile(directory) : undefined,
+  );
   if (!('late' in answer)) return answer;
   // If the caller had almost no time left, that says nothing about the storage.
   if (ms < Math.min(1000, limitMs / 2)) delay = 'host';

@@ -1,6 +1,8 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { readLocalFile } from '../files/local-file';
 import { asIdentity, hasThreadIn, identify, type ProcessIdentity, stillRuns, workDone } from '../programs/processes';
-import { forget, recall, recallAll, remember, remembersWithPrefix } from '../run-state';
+import { forget, recall, recallAll, remember, remembersWithPrefix, runStateDirectory } from '../run-state';
 import { endStandstill, hasStalled, noteStandstill, type Standstill } from '../standstill';
 import { mountBehindLinks, readMounts } from './mounts';
 
@@ -44,6 +46,18 @@ export function areHeldUp(subject: string, pids: readonly number[]): boolean {
   const held = pids.filter((pid) => hasThreadIn(pid, 'D', 'R'));
   if (held.length === 0 || hasStorageStalled()) return false;
   return !noteStandstill(subject, held.map((pid) => `${pid}:${workDone(pid)}`).join()).isTooLong;
+}
+
+/** Where the heartbeat's child writes its errors. The end of an abandoned child is progress only if it has left none. */
+export function lateErrorFile(directory: string): string {
+  return join(runStateDirectory(), `late-error+${encodeURIComponent(directory)}`);
+}
+
+/** Returns the error that such a child has left, and deletes it. */
+export function takeLateError(directory: string): string | undefined {
+  const error = readLocalFile(lateErrorFile(directory));
+  if (error !== undefined) rmSync(lateErrorFile(directory), { force: true });
+  return error;
 }
 
 export function endChildStandstill(pid: number): void {

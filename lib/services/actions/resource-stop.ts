@@ -57,9 +57,11 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
   const state = recallRunning(instance);
   if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(saveTrigger, deadline);
-  const roleState = storageAnswers ? await openRoleState(context.node, deadline).catch(() => undefined) : undefined;
+  // On slow storage, saving must leave time for stopping.
+  const saving = deadline.reserving(Math.min(90_000, deadline.remaining() / 3));
+  const roleState = storageAnswers ? await openRoleState(context.node, saving).catch(() => undefined) : undefined;
   if (state?.hostsRestored) await saveBeforeStop(state, roleState, log);
-  await saveExportsBeforeStop(roleState, context);
+  await saveExportsBeforeStop(roleState, { ...context, deadline: saving });
   running.leave(instance);
   const started = state?.services ?? [];
   const ofOtherResources = running.all().flatMap((other) => other.services);

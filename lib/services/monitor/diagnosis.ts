@@ -21,7 +21,7 @@ export interface ServiceFacts {
   readonly sharedFault?: Problem | undefined;
   /** It was stopped on purpose, and the deep monitor has not tried to start it since. */
   readonly wasStopped?: boolean;
-  /** The diagnosis of an earlier monitor on this loss. The deep monitor never relies on it. */
+  /** The diagnosis of an earlier monitor on this loss. The deep monitor relies on it only if it cannot search for the cause. */
   readonly remembered?: Problem | undefined;
   /** What the server would reject at its next start. */
   readonly objection?: Problem | undefined;
@@ -85,7 +85,7 @@ export const serviceTable: readonly ServiceRow[] = [
       loss && wasStopped && `${name} was stopped outside the cluster, which starts it again within a minute`,
   },
   {
-    when: 'Depth 0: it is still down for one of the last two reasons',
+    when: 'It was down for one of the last two reasons, and the cause was not examined again',
     result: 'degraded',
     ids: [],
     reason: ({ loss, remembered }) => loss && remembered,

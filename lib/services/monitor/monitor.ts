@@ -4,6 +4,7 @@ import type { ActionContext, Outcome } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { attempt } from '../../ocf/failure';
+import { isStorageWaiting } from '../../xcat/attached';
 import type { ServiceName } from '../catalogue';
 import { note, notesOf, repeatsReason } from '../faults/notes';
 import { recordStarted } from '../running';
@@ -55,7 +56,12 @@ async function observe(watch: Watch, action: ActionContext): Promise<Observation
     const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
     if (!problemOf(symptoms) || (!ask && isExplained(symptoms))) return [symptoms];
     const { withCause } = await import('./causes.js');
-    const seen = await ifInTime<Observation>(withCause(symptoms, since, known, context), symptoms, action);
+    const found = await ifInTime(withCause(symptoms, since, known, context), undefined, action);
+    // If the search was cut short or could not read the shared data, the last diagnosis stands.
+    const isSearched = found !== undefined && (isExplained(found) || !isStorageWaiting());
+    const seen: Observation = isSearched
+      ? found
+      : { ...(found ?? symptoms), remembered: notesOf(instance)[name]?.down };
     return seen.hasChanged && !(loss ? context.deadline : timeToAsk).passed() ? look(name, view()) : [seen];
   };
   const seen = (await Promise.all(first.known.services.map(({ name }) => look(name)))).flat();

@@ -3,6 +3,7 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { findProcesses } from '../../../lib/host/programs/processes';
+import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { roleStateIn } from '../../../lib/role-state/role-state';
@@ -108,6 +109,18 @@ test('a typing error keeps only its own service down, and is left alone by a res
   );
   mn1.systemd.end('conserver');
   t.match(await run('monitor'), { code: 1 }, 'a later crash is a failure');
+});
+
+test('a known configuration error stays degraded while the storage pauses, but an unexplained crash fails', async (t) => {
+  const { mn1, run, edit } = await node(t);
+  await edit(bad);
+  mn1.systemd.end('conserver');
+  t.match(await run('monitor'), rejected);
+  // A process of xcatd plays the child that waits for the storage.
+  rememberStuckChild('/shared', findProcesses((words) => words.startsWith('xcatd: '))[0]);
+  t.match(await run('monitor', 10), { code: 190 });
+  mn1.systemd.end('apache2');
+  t.match(await run('monitor', 10), { code: 1, reason: /http/ });
 });
 
 test('a known configuration error is checked and logged once, and hides no failure of another service', async (t) => {

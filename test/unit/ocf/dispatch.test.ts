@@ -203,13 +203,14 @@ test('an action that runs out of time returns 1 with the exit reason timeout', a
   t.equal(timers.args()[0]?.[1], 200, 'before the cluster would have killed it');
 });
 
-test('a monitor that runs out of time is degraded, but a probe cannot say that the resource runs', async (t) => {
+test('a monitor that runs out of time is degraded, and a probe only if the resource was started here', async (t) => {
   const timeout = { OCF_RESKEY_CRM_meta_timeout: '400' };
   const monitors = [() => new Promise(() => undefined), () => Promise.reject(new Failure('command-timeout', 'ip'))];
   for (const monitor of monitors) {
     const recurring = await act(fake({ monitor }), 'monitor', { ...timeout, OCF_RESKEY_CRM_meta_interval: '10000' });
     t.match(recurring, { code: 190, stderr: /timeout\] / });
-    t.equal((await act(fake({ monitor }), 'monitor', timeout)).code, 1);
+    t.equal((await act(fake({ monitor, isStarted: () => false }), 'monitor', timeout)).code, 1);
+    t.equal((await act(fake({ monitor, isStarted: () => true }), 'monitor', timeout)).code, 190);
   }
 });
 

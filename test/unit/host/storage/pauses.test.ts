@@ -86,6 +86,26 @@ test('storage that finishes each request too late for the monitor never fails', 
   }
 });
 
+test('a heartbeat that fails after it was abandoned fails the next monitor, unless a start came between', async (t) => {
+  const { shared, fifo, readers } = fixture(t);
+  const beat = (path: string, ms: number) =>
+    inAction('monitor', () => sharedStorage(shared, long(), ms).overwrite(path, 'x', { sync: true })).catch(
+      ({ id }) => id,
+    );
+  // The write to the FIFO goes on when it is read, and then fsync fails.
+  const failLate = async () => {
+    await waitUntil(async () => (await beat(fifo, 300)) === 'storage-waits', long());
+    readFileSync(fifo);
+    await waitUntil(() => readers().length === 0 && !stuckChild(shared), long());
+  };
+  await failLate();
+  t.equal(await beat(join(shared, 'file'), 60_000), 'storage-error');
+  t.equal(await beat(join(shared, 'file'), 60_000), true, 'only once');
+  await failLate();
+  await inAction('start', () => sharedStorage(shared, long()).read(join(shared, 'file')));
+  t.equal(await beat(join(shared, 'file'), 60_000), true);
+});
+
 for (const action of ['start', 'stop'] as const) {
   test(`a ${action} waits out a pause, and status shows the wait`, async (t) => {
     const { fifo, storage, resume, skip } = fixture(t);
