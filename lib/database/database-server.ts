@@ -23,8 +23,15 @@ import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cf
 import { serverPathsOf } from '../xcat/database-servers';
 import { isSetUp } from '../xcat/records/local-set';
 import type { Database, DatabaseContext } from './database';
-import { type DatabaseFacts, decide, isWaitedFor } from './diagnosis';
-import { observe, pendingMistake, progressOf, queryWithLocks, type StartAttempt } from './server-facts';
+import { decide, isWaitedFor } from './diagnosis';
+import {
+  observe,
+  pendingMistake,
+  progressOf,
+  queryWithLocks,
+  type ServerContext,
+  type StartAttempt,
+} from './server-facts';
 import type { Server, ServerKind } from './server-kind';
 
 /** The id that xcatha-setup gives the resource. */
@@ -55,27 +62,28 @@ export function databaseServer(kind: ServerKind): Database {
   };
 }
 
-async function start(kind: ServerKind, context: DatabaseContext): Promise<void> {
-  const { resource = registered, deadline } = context;
+async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
+  const { resource = registered, deadline } = action;
   const connection = await xcatConnection(deadline);
-  const server = await kind.find(connection, context);
+  const server = await kind.find(connection.port, deadline, action.unit);
+  const context = { ...action, kind, server };
   requireOnSharedData(server.data);
   memory.remember(resource, server);
-  await takeOverUnits([{ unit: server.unit, settings: kind.unitSettings() }], deadline);
+  await takeOverUnits([{ unit: server.unit, settings: kind.unitSettings }], deadline);
   // A server that started before the virtual address will never listen on it, and one that started before the data was attached uses the
   // wrong data.
   const there = unitProcesses(server.unit);
   const mayStay = there.length > 0 && !there.some(predatesSharedData);
-  const found = mayStay ? decide(await observe(kind, server, connection, context)) : undefined;
-  if (found?.row.start === 'waits') await waitForTables(kind, server, connection, { began: Date.now() }, context);
+  const found = mayStay ? decide(await observe(connection, context)) : undefined;
+  if (found?.row.start === 'waits') await waitForTables(connection, { began: Date.now() }, context);
   else if (!mayStay || found) {
     await shutDownServer(kind, server, deadline);
     const { awaitDatabaseFiles } = await import('../host/storage/delegations.js');
     await awaitDatabaseFiles(server.data, deadline);
     await kind.requireFittingVersion(server, context);
     await kind.removeStaleFiles?.(server, context);
-    await chownData(kind, server, context);
-    await waitForTables(kind, server, connection, await tryStart(server, context), context);
+    await chownData(context);
+    await waitForTables(connection, await tryStart(context), context);
   }
   // pgsqlsetup enables the server at boot.
   if (!context.keepsBoot) await disableAtBoot(kind.bootUnits(server.unit), deadline);
@@ -87,11 +95,9 @@ async function start(kind: ServerKind, context: DatabaseContext): Promise<void> 
  * shows whether anything remains to be done. The server must be stopped.
  * @throws Failure `db-owner`, `storage-*`.
  */
-async function chownData(
-  { engine, account }: ServerKind,
-  { data }: Server,
-  { deadline, log }: DatabaseContext,
-): Promise<void> {
+async function chownData({ kind, server, deadline, log }: ServerContext): Promise<void> {
+  const { engine, account } = kind;
+  const { data } = server;
   const { users, groups } = localAccounts();
   const [user, group] = [users[account], groups[account]];
   const { shared } = serverPathsOf(engine);
@@ -122,7 +128,7 @@ async function chownData(
 }
 
 /** A failed start may only be slow: recovering a long log can exceed the timeout of some units' start commands. */
-async function tryStart({ unit }: Server, { deadline, log }: DatabaseContext): Promise<StartAttempt> {
+async function tryStart({ server: { unit }, deadline, log }: ServerContext): Promise<StartAttempt> {
   const began = Date.now();
   const error = await startUnit(unit, deadline).then(() => undefined, messageOf);
   if (error !== undefined && unitProcesses(unit).length === 0) log.warning(error);
@@ -133,18 +139,12 @@ async function tryStart({ unit }: Server, { deadline, log }: DatabaseContext): P
  * Waits until xCAT's tables answer over the connection in cfgloc. @throws Failure `db-*` with the reason why they never will, or with the
  * last one when the time is up.
  */
-async function waitForTables(
-  kind: ServerKind,
-  server: Server,
-  connection: DatabaseConnection,
-  tried: StartAttempt,
-  context: DatabaseContext,
-): Promise<void> {
-  const { deadline } = context;
+async function waitForTables(connection: DatabaseConnection, tried: StartAttempt, context: ServerContext) {
+  const { kind, deadline } = context;
   const { host, port } = connection;
   for (;;) {
     const listens = listeningPorts().has('tcp', port);
-    const facts = await observe(kind, server, connection, context, tried);
+    const facts = await observe(connection, context, tried);
     const { id, message } = facts.problem ?? {};
     const lacksAddress = familyOf(host) !== undefined && !ownAddresses().some((own) => sameIp(own, host));
     if (listens && (id === 'db-silent' || (id === 'db-waits' && lacksAddress))) {
@@ -220,24 +220,24 @@ async function shutDownServer(
 async function monitor(
   kind: ServerKind,
   connection: DatabaseConnection | undefined,
-  context: DatabaseContext,
+  action: DatabaseContext,
 ): Promise<Problem | undefined> {
-  const { resource = registered, deadline } = context;
+  const { resource = registered, deadline } = action;
   const server = memory.recall(resource);
   if (!server) throw new Failure('db-down', `${kind.name} was not started on this node`);
-  let facts: DatabaseFacts = await observe(kind, server, connection, context);
+  const context = { ...action, kind, server };
+  let facts = await observe(connection, context);
   // After a repair the server is still down for that mistake, and nothing else would start it.
   if (facts.problem?.id === 'db-down') facts = { ...facts, mistake: facts.mistake ?? server.mistake };
   if (connection && facts.mistake && !(await isUnmanaged(resource, deadline))) {
-    const tried = await tryStart(server, { ...context, deadline: deadline.within(deadline.remaining() / 2) });
-    facts = await observe(kind, server, connection, context, tried);
+    const tried = await tryStart({ ...context, deadline: deadline.within(deadline.remaining() / 2) });
+    facts = await observe(connection, context, tried);
   }
   if (facts.mistake !== server.mistake) attempt(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
-  if (connection && !facts.problem)
-    facts = { ...facts, mistake: await pendingMistake(kind, server, connection, context) };
+  if (connection && !facts.problem) facts = { ...facts, mistake: await pendingMistake(connection, context) };
   const isTimed = isWaitedFor(facts) && !facts.lock;
   if (connection && !isTimed) endStandstill('database');
-  const standstill = isTimed ? noteStandstill('database', progressOf(kind, server.unit)) : undefined;
+  const standstill = isTimed ? noteStandstill('database', progressOf(context)) : undefined;
   const diagnosis = decide({ ...facts, standstill, load: facts.problem && measuredLoad() });
   if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
   return diagnosis;
@@ -252,7 +252,7 @@ async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolea
 /** What the server that the cluster has started on this node would reject at its next start. */
 export async function mistakeOfStarted(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
   const server = memory.recall(registered);
-  return server && pendingMistake(kind, server, connection, context);
+  return server && pendingMistake(connection, { ...context, kind, server });
 }
 
 async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {

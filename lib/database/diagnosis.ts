@@ -1,4 +1,5 @@
 import type { Standstill } from '../host/standstill';
+import { type Diagnosis, firstMatch, type Row } from '../ocf/decision-table';
 import type { ReasonId } from '../ocf/exit-reasons';
 import type { Problem } from '../ocf/failure';
 
@@ -22,15 +23,10 @@ export interface DatabaseFacts {
   readonly load?: string | undefined;
 }
 
-interface Row {
-  readonly when: string;
+interface DatabaseRow extends Row<DatabaseFacts> {
   readonly monitor: 1 | 190;
   /** A start that `waits` asks again, and fails for the same reason when its time is up. */
   readonly start: 'waits' | 'fails';
-  /** The exit reasons that the row gives. Empty if it passes on the problem's own. */
-  readonly ids: readonly ReasonId[];
-  /** Returns the reason if the row applies. A text gets the first of `ids`. */
-  readonly reason: (facts: DatabaseFacts) => Problem | string | false | undefined;
 }
 
 const is = (problem: Problem | undefined, ...ids: ReasonId[]) => problem && ids.includes(problem.id) && problem;
@@ -41,7 +37,7 @@ export function isWaitedFor({ problem, isRestarting }: DatabaseFacts): boolean {
 }
 
 /** The first row that applies is the diagnosis. If none does, the server is healthy. */
-export const databaseTable: readonly Row[] = [
+export const databaseTable: readonly DatabaseRow[] = [
   {
     when: 'A query waits for a lock',
     monitor: 190,
@@ -97,11 +93,6 @@ function waitText({ name, problem, isRestarting, standstill, load }: DatabaseFac
 }
 
 /** Returns the diagnosis, or undefined if the server is healthy. */
-export function decide(facts: DatabaseFacts): (Problem & { readonly row: Row }) | undefined {
-  for (const row of databaseTable) {
-    const reason = row.reason(facts);
-    if (typeof reason === 'string') return { row, id: row.ids[0] ?? 'unexpected', message: reason };
-    if (reason) return { row, id: reason.id, message: reason.message };
-  }
-  return undefined;
+export function decide(facts: DatabaseFacts): Diagnosis<DatabaseRow> | undefined {
+  return firstMatch(databaseTable, facts);
 }

@@ -1,5 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { failureCause, run, runOk } from '../host/programs/run';
+import { isOlder } from './server-kind';
 
 // A dump may have to be loaded on a host with older packages than the one that wrote it.
 
@@ -61,10 +62,6 @@ export async function postgresqlDumpProblem(
       return `it has a database with the locale ${locale}, which this node lacks: install or generate that locale on both nodes`;
   }
   return undefined;
-}
-
-function isOlder(version: string, other: string): boolean {
-  return /^\d/.test(version) && version.localeCompare(other, 'en', { numeric: true }) < 0;
 }
 
 async function search(file: string, pattern: string, ...flags: string[]): Promise<string[]> {

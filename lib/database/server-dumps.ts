@@ -52,9 +52,9 @@ async function dumpPostgresql(directory: string, stop: AbortSignal): Promise<voi
   const version = pgdgVersionOf((await localServer(deadline)).unit);
   const tool = version === undefined ? 'pg_dumpall' : pgdgProgram(version, 'pg_dumpall');
   const port = String((await xcatConnection(deadline)).port);
-  const [program = '', ...args] = asPostgres(tool, '--no-password', '--port', port, '--clean', '--if-exists');
+  const words = [tool, '--no-password', '--port', port, '--clean', '--if-exists'];
   const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
-  requireSuccess('pg_dumpall failed', await run(program, args, options));
+  requireSuccess('pg_dumpall failed', await asPostgres(words, options));
 }
 
 /**
@@ -66,9 +66,9 @@ const expectedError = /current user cannot be dropped|role ".*" (already exists|
 /** Without ON_ERROR_STOP, a psql that does not know the dump's \restrict line reports it and continues. */
 async function loadPostgresql(directory: string, stop: AbortSignal): Promise<string[]> {
   const port = String((await xcatConnection(Deadline.in(queryMs))).port);
-  const [program = '', ...args] = asPostgres(psqlProgram(), '-X', '-w', '-q', '-p', port, '-d', 'postgres');
+  const words = [psqlProgram(), '-X', '-w', '-q', '-p', port, '-d', 'postgres'];
   const env = { PGOPTIONS: '-c lc_messages=C' };
-  const result = await run(program, args, { inputFile: join(directory, dumpName), env, timeoutMs: dumpMs, stop });
+  const result = await asPostgres(words, { inputFile: join(directory, dumpName), env, timeoutMs: dumpMs, stop });
   const error = result.stderr.split('\n').find((line) => /\bERROR: /.test(line) && !expectedError.test(line));
   if (error !== undefined) throw new Error(`PostgreSQL rejected the dump: ${redact(error)}`);
   requireSuccess('PostgreSQL rejected the dump', result);

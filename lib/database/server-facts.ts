@@ -13,6 +13,12 @@ import { querySiteTable, type Server, type ServerKind } from './server-kind';
 
 // Gathers the facts for diagnosis.ts.
 
+/** An action that works on one server. */
+export interface ServerContext extends DatabaseContext {
+  readonly kind: ServerKind;
+  readonly server: Server;
+}
+
 /** A start of the server's unit. */
 export interface StartAttempt {
   /** In ms since the epoch. */
@@ -26,15 +32,14 @@ const recentLogMs = 120_000;
 
 /** Looks at a server. Without a `connection` it sends no query, and runs no program unless the server is down. */
 export async function observe(
-  kind: ServerKind,
-  server: Server,
   connection: DatabaseConnection | undefined,
-  context: DatabaseContext,
+  context: ServerContext,
   start?: StartAttempt,
 ): Promise<DatabaseFacts> {
+  const { kind, server, deadline } = context;
   const { name } = kind;
   const look = async () => {
-    const main = mainProcess(kind, server.unit);
+    const main = mainProcess(context);
     if (main === undefined) return 'down';
     const hung: Problem = { id: 'db-hung', message: `${name} hangs: its process ${main} is stopped (SIGSTOP)` };
     if (isSuspended(main)) return { name, problem: hung };
@@ -44,14 +49,14 @@ export async function observe(
   if (first !== 'down' && first.problem?.id !== 'db-silent') return first;
   // A crash leaves no job. A restart that has ended meanwhile leaves none either, so look again.
   const words = ['show', '--property=Job', `${server.unit}.service`];
-  if (/^Job=[1-9]/.test((await run('systemctl', words, { deadline: context.deadline, timeoutMs: 5000 })).stdout))
+  if (/^Job=[1-9]/.test((await run('systemctl', words, { deadline, timeoutMs: 5000 })).stdout))
     return { name, problem: { id: 'db-starting', message: '' }, isRestarting: true };
   const second = await look();
-  return second === 'down' ? whyDown(kind, server, start, context) : second;
+  return second === 'down' ? whyDown(context, start) : second;
 }
 
-function mainProcess(kind: ServerKind, unit: string): number | undefined {
-  return withoutChildren(unitProcesses(unit)).find((pid) => kind.isServer(commandLine(pid)));
+function mainProcess({ kind, server }: ServerContext): number | undefined {
+  return withoutChildren(unitProcesses(server.unit)).find((pid) => kind.isServer(commandLine(pid)));
 }
 
 /** Reads xCAT's site table. If that takes long, asks for locks while the query is still among the waiting ones. */
@@ -81,12 +86,7 @@ async function lockHolder(kind: ServerKind, connection: DatabaseConnection, cont
   return id && `${session} ${holds}; end it: ${kind.endSessionCommand(id, connection)}`;
 }
 
-async function whyDown(
-  kind: ServerKind,
-  server: Server,
-  start: StartAttempt | undefined,
-  { deadline }: DatabaseContext,
-): Promise<DatabaseFacts> {
+async function whyDown({ kind, server, deadline }: ServerContext, start?: StartAttempt): Promise<DatabaseFacts> {
   const { name, engine } = kind;
   const { unit } = server;
   const [ownLog, objection] = await Promise.all([kind.ownLog(server, deadline), kind.checkConfig(server, deadline)]);
@@ -109,25 +109,21 @@ async function whyDown(
 }
 
 /** What a running server would reject at its next start. */
-export async function pendingMistake(
-  kind: ServerKind,
-  server: Server,
-  connection: DatabaseConnection,
-  context: DatabaseContext,
-): Promise<string | undefined> {
+export async function pendingMistake(connection: DatabaseConnection, context: ServerContext) {
+  const { kind, server, deadline } = context;
   const [checked, asked] = await Promise.all([
-    kind.checkConfig(server, context.deadline),
+    kind.checkConfig(server, deadline),
     kind.mistakesQuery && kind.adminQuery(kind.mistakesQuery, connection, context),
   ]);
-  return sharedMistake(kind.engine, `${checked}\n${asked ? asked.stdout : ''}`, context.deadline);
+  return sharedMistake(kind.engine, `${checked}\n${asked ? asked.stdout : ''}`, deadline);
 }
 
 /**
  * A text that changes when the server works. It counts megabytes, because a hung server still wakes up now and then, and forks for our own
  * queries. While the server lacks a processor or its storage, the text differs every time: a restart would not help.
  */
-export function progressOf(kind: ServerKind, unit: string): string {
-  const [main, pids] = [mainProcess(kind, unit), unitProcesses(unit)];
+export function progressOf(context: ServerContext): string {
+  const [main, pids] = [mainProcess(context), unitProcesses(context.server.unit)];
   if (pids.some((pid) => hasThreadIn(pid, 'R')) || isStorageWaiting()) return `at ${Date.now()}`;
   // A parent inherits the counters of its children when they end.
   const workers = pids.length > 1 ? pids.filter((pid) => pid !== main) : pids;

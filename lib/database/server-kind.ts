@@ -5,7 +5,7 @@ import { Failure, type Problem } from '../ocf/failure';
 import type { DatabaseConnection } from '../xcat/cfgloc';
 import type { ServerEngine } from '../xcat/database-servers';
 import type { PackageNames } from '../xcat/distribution';
-import type { DatabaseContext } from './database';
+import type { Database, DatabaseContext } from './database';
 
 /** A database server of this node. */
 export interface Server {
@@ -19,7 +19,7 @@ export interface Server {
 type Query = (question: string, connection: DatabaseConnection, context: DatabaseContext) => Promise<CommandResult>;
 
 /** The behaviour that differs between database servers. */
-export interface ServerKind {
+export interface ServerKind extends Pick<Database, 'version' | 'runningUnits'> {
   readonly engine: ServerEngine;
   /** For messages. */
   readonly name: string;
@@ -32,17 +32,13 @@ export interface ServerKind {
   /** The signal for an immediate shutdown, with recovery at the next start. Undefined if only SIGKILL does that. */
   readonly immediateStopSignal?: string;
   /** Lines for the [Service] section of its unit while the cluster owns it. */
-  readonly unitSettings: () => readonly string[];
+  readonly unitSettings: readonly string[];
   /** The setting for the server's listen addresses, named in advice. */
   readonly listenSetting: string;
   /** Units that start it at boot where they are enabled; `unit` is the one that the administrator named. */
   readonly bootUnits: (unit?: string) => readonly string[];
-  /** The server's units that are running on this node. */
-  readonly runningUnits: () => readonly string[];
-  /** The installed server's version, as far as its data depends on it. */
-  readonly version: (context: DatabaseContext, expected?: string) => Promise<string | undefined>;
-  /** The server that `connection` leads to. @throws Failure `db-no-server`. */
-  readonly find: (connection: DatabaseConnection, context: DatabaseContext) => Promise<Server>;
+  /** The server at this port, or that of the `unit` that the administrator named. @throws Failure `db-no-server`. */
+  readonly find: (port: number, deadline: Deadline, unit?: string) => Promise<Server>;
   /** The servers that this node would run on the data below a shared directory, attached or not. @throws Failure `storage-*`. */
   readonly dataBelow: (directory: string, deadline: Deadline) => Promise<Server[]>;
   /** Checks that the installed server version can use the data. @throws Failure `db-version`, `db-no-data`. */
@@ -107,4 +103,8 @@ export async function riskySettings(
 ): Promise<string[]> {
   const { code, stdout } = await kind.query(kind.riskySettingsQuery, connection, context);
   return code === 0 ? stdout.split('\n').filter(Boolean) : [];
+}
+
+export function isOlder(version: string, other: string): boolean {
+  return /^\d/.test(version) && version.localeCompare(other, 'en', { numeric: true }) < 0;
 }

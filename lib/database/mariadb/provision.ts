@@ -10,9 +10,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
-import { noLog } from '../../ocf/log';
 import { wordsOf } from '../../ocf/parameters';
-import { parseConnection } from '../../xcat/cfgloc';
 import { serverPathsOf } from '../../xcat/database-servers';
 import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
 import {
@@ -26,7 +24,7 @@ import {
 import { fillTables } from '../sqlite-migration';
 import { missingPrivileges } from './grants';
 import { configuredLocations, locationsInVariables, locationsQuery } from './locations';
-import { mariadb, mariadbUnits, runMariadb, text } from './server';
+import { mariadbUnit, mariadbUnits, runMariadb, text } from './server';
 
 const account = 'xcatadmin';
 
@@ -64,12 +62,12 @@ export const mariadbProvision: Provision = {
     `CREATE DATABASE ${databaseName}; let ${account} in from ${[address, ...clients].join(', ')}`,
   ],
   location: ({ address, password }) => `mysql:dbname=${databaseName};host=${address}|${account}|${password}`,
-  before,
+  before: async () => ({ unit: mariadbUnit() }),
   isInitialized: async () => holdsData(serverPathsOf('mariadb').data),
   rightsProblem,
   fileLocations,
   locallyConfiguredFiles: async (deadline) => (settingsAreShared() ? [] : configuredLocations(deadline)),
-  start,
+  start: ({ unit }, deadline) => startUnit(unit, deadline),
   missingListeners,
   listen,
   manualListenSetting: () => (settingsAreShared() ? undefined : listenEverywhere),
@@ -100,11 +98,6 @@ function holdsData(directory: string): boolean {
   return existsSync(join(directory, 'mysql'));
 }
 
-async function before(deadline: Deadline): Promise<OriginalServerState> {
-  const { unit } = await mariadb.find(parseConnection('mysql:'), { deadline, log: noLog, statementTimeoutMs: 0 });
-  return { unit };
-}
-
 async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
   let answer: string;
   try {
@@ -122,8 +115,8 @@ async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
 }
 
 async function fileLocations(deadline: Deadline): Promise<FileLocation[]> {
-  const { unit } = await before(deadline);
-  const inUse = unitProcesses(unit).length > 0 ? locationsInVariables(await sql(locationsQuery, deadline)) : [];
+  const isRunning = unitProcesses(mariadbUnit()).length > 0;
+  const inUse = isRunning ? locationsInVariables(await sql(locationsQuery, deadline)) : [];
   return [...inUse, ...(await configuredLocations(deadline))];
 }
 
@@ -148,10 +141,6 @@ function configuredAddress(): string | undefined {
   const files = ['/etc/my.cnf', ...names.map((name) => join(directory, name))];
   const text = files.map((file) => readLocalFile(file) ?? '').join('\n');
   return [...text.matchAll(/^\s*bind[-_]address\s*=\s*(\S+)/gm)].at(-1)?.[1];
-}
-
-async function start({ unit }: OriginalServerState, deadline: Deadline): Promise<void> {
-  await startUnit(unit, deadline);
 }
 
 /** Without a bind-address, and with ::, MariaDB listens on all addresses of both families. */
@@ -210,12 +199,8 @@ async function driverCharacterSet(wanted: WantedDatabase, deadline: Deadline): P
   );
 }
 
-function admit({ address, clients, password }: WantedDatabase, deadline: Deadline): Promise<void> {
-  return grantMissingAccess([address, ...clients], password, deadline);
-}
-
-async function grantMissingAccess(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
-  await grantAccess(withoutAccess(await accounts(deadline), hosts), password, deadline);
+async function admit({ address, clients, password }: WantedDatabase, deadline: Deadline): Promise<void> {
+  await grantAccess(withoutAccess(await accounts(deadline), [address, ...clients]), password, deadline);
 }
 
 /** Creates an account for each host. An exact host takes precedence over any wildcard account. */
@@ -227,7 +212,7 @@ async function grantAccess(hosts: readonly string[], password: string, deadline:
 }
 
 async function close(before: OriginalServerState, hosts: readonly string[], deadline: Deadline): Promise<void> {
-  await start(before, deadline);
+  await startUnit(before.unit, deadline);
   await dropAccounts((host) => !hosts.includes(host), deadline);
   removeFile(settingsFile());
   await restartUnit(before.unit, deadline);
@@ -239,8 +224,8 @@ async function localize(
   hosts: readonly string[] | undefined,
   deadline: Deadline,
 ): Promise<void> {
-  await start(before, deadline);
-  await grantMissingAccess(['localhost'], password, deadline);
+  await startUnit(before.unit, deadline);
+  await admit({ address: 'localhost', clients: [], password }, deadline);
   const isOurs = (host: string) => [address, ...clients].includes(host) && !hosts?.includes(host);
   // If xCAT had no account before the set-up, all accounts are ours, including those of service nodes.
   await dropAccounts((host) => (hosts?.length === 0 ? host !== 'localhost' : isOurs(host)), deadline);
@@ -311,7 +296,7 @@ function fits(host: string, address: string): boolean {
 }
 
 async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
-  await start(before, deadline);
+  await startUnit(before.unit, deadline);
   await drop(deadline);
   await close(before, [], deadline);
 }

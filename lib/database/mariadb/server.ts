@@ -11,7 +11,7 @@ import type { DatabaseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf, sharedConfigurationOf } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
-import type { Server, ServerKind } from '../server-kind';
+import { isOlder, type Server, type ServerKind } from '../server-kind';
 
 const namesOfUnit: UnitNames = {
   debian: ['mariadb', 'mysql'],
@@ -27,15 +27,16 @@ export const mariadb: ServerKind = {
   account: 'mysql',
   client: { names: ['mariadb', 'mysql'], from: { deb: 'mariadb-client', rpm: 'mariadb', suse: 'mariadb-client' } },
   isServer: (words) => /^\S*(mariadbd|mysqld)(\s|$)/.test(words),
-  unitSettings: () => [],
+  unitSettings: [],
   listenSetting: 'bind-address in its configuration on this node',
   bootUnits: (unit) => [unit ?? installedUnit(mariadbUnits()) ?? 'mariadb'],
   runningUnits: () => runningUnits((unit) => mariadbUnits().includes(unit)),
-  find,
+  find: async (_port, _deadline, unit) => ({ unit: unit ?? mariadbUnit(), data: serverPathsOf('mariadb').data }),
   dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${serverPathsOf('mariadb').data}` }],
-  version: async (context) => (await installedVersion(context))?.join('.'),
+  version: installedVersion,
   requireFittingVersion,
-  ownLog,
+  ownLog: async (_server, deadline) =>
+    (await run('tail', ['--lines=20', '/var/log/mariadb/mariadb.log'], { deadline, timeoutMs: 2000 })).stdout,
   checkConfig,
   query,
   adminQuery: (question, _connection, { deadline, statementTimeoutMs }) =>
@@ -64,9 +65,10 @@ export function mariadbUnits(): readonly string[] {
   return unitNames(namesOfUnit);
 }
 
-async function find(_connection: DatabaseConnection, context: DatabaseContext): Promise<Server> {
-  const unit = context.unit ?? installedUnit(mariadbUnits());
-  if (unit) return { unit, data: serverPathsOf('mariadb').data };
+/** @throws Failure `db-no-server`. */
+export function mariadbUnit(): string {
+  const unit = installedUnit(mariadbUnits());
+  if (unit) return unit;
   throw new Failure(
     'db-no-server',
     `MariaDB is not installed on this node (no unit ${mariadbUnits().join(' or ')})`,
@@ -86,8 +88,8 @@ async function requireFittingVersion({ data }: Server, context: DatabaseContext)
   }
   const ofData = await versionOfData(data, context);
   const installed = await installedVersion(context);
-  if (!ofData || !installed || compare(installed, ofData) >= 0) return;
-  const versions = `${data} is of MariaDB ${ofData.join('.')}, this node has ${installed.join('.')}`;
+  if (!ofData || !installed || !isOlder(installed, ofData)) return;
+  const versions = `${data} is of MariaDB ${ofData}, this node has ${installed}`;
   throw new Failure('db-version', `${versions}; install the same version on both nodes`);
 }
 
@@ -98,21 +100,13 @@ export async function pendingUpgrade(
 ): Promise<Readonly<Record<'server' | 'data' | 'command', string>> | undefined> {
   const ofData = await versionOfData(data, context);
   const installed = await installedVersion(context);
-  if (!ofData || !installed || compare(installed, ofData) <= 0) return undefined;
+  if (!ofData || !installed || !isOlder(ofData, installed)) return undefined;
   const command = isInstalled('mariadb-upgrade') ? 'mariadb-upgrade' : 'mysql_upgrade';
-  return { server: installed.join('.'), data: ofData.join('.'), command };
+  return { server: installed, data: ofData, command };
 }
-
-const ownLogFile = '/var/log/mariadb/mariadb.log';
-
-async function ownLog(_server: Server, deadline: Deadline): Promise<string> {
-  return (await run('tail', ['--lines=20', ownLogFile], { deadline, timeoutMs: 2000 })).stdout;
-}
-
-type Version = readonly [major: number, minor: number];
 
 /** Returns the version that mariadb-upgrade recorded in the data directory, under the file's current or former name. */
-async function versionOfData(data: string, { deadline }: DatabaseContext): Promise<Version | undefined> {
+async function versionOfData(data: string, { deadline }: DatabaseContext): Promise<string | undefined> {
   for (const name of ['mariadb_upgrade_info', 'mysql_upgrade_info']) {
     const version = versionIn((await sharedStorage(data, deadline).read(join(data, name))) ?? '');
     if (version) return version;
@@ -120,19 +114,15 @@ async function versionOfData(data: string, { deadline }: DatabaseContext): Promi
   return undefined;
 }
 
-function versionIn(text: string): Version | undefined {
-  const [, major, minor] = /(\d+)\.(\d+)\.\d+/.exec(text) ?? [];
-  return major === undefined ? undefined : [Number(major), Number(minor)];
-}
-
-function compare([major, minor]: Version, [otherMajor, otherMinor]: Version): number {
-  return major - otherMajor || minor - otherMinor;
+/** The series, such as 10.11. */
+function versionIn(text: string): string | undefined {
+  return /(\d+\.\d+)\.\d+/.exec(text)?.[1];
 }
 
 /** Enterprise Linux 8 has the server only outside the PATH. */
 const serverPrograms = ['mariadbd', 'mysqld', '/usr/libexec/mariadbd', '/usr/libexec/mysqld'] as const;
 
-async function installedVersion({ deadline }: DatabaseContext): Promise<Version | undefined> {
+async function installedVersion({ deadline }: DatabaseContext): Promise<string | undefined> {
   return versionIn((await runFirstInstalled(serverPrograms, ['--version'], { deadline, timeoutMs: 5000 })).stdout);
 }
 

@@ -1,12 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readLocalFile } from '../../host/files/local-file';
-import { failureCause, failureText, run } from '../../host/programs/run';
+import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
-import { noLog } from '../../ocf/log';
 import { wordsOf } from '../../ocf/parameters';
 import { type DatabaseConnection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
@@ -59,7 +58,7 @@ export const postgresqlProvision: Provision = {
   addAddress,
   dropAddress,
   withoutAccess,
-  close: (before, _hosts, deadline) => close(before, deadline),
+  close,
   localize: (wanted, before, _hosts, deadline) => localize(wanted.virtual, before, deadline),
   exists,
   create,
@@ -88,7 +87,7 @@ export async function xcatConnection(deadline: Deadline): Promise<DatabaseConnec
 }
 
 export async function localServer(deadline: Deadline): Promise<Server> {
-  return postgresql.find(await xcatConnection(deadline), { deadline, log: noLog, statementTimeoutMs: 0 });
+  return postgresql.find((await xcatConnection(deadline)).port, deadline);
 }
 
 async function before(deadline: Deadline): Promise<OriginalServerState> {
@@ -239,16 +238,15 @@ async function editHbaRules(dropped: readonly string[], added: readonly string[]
   // Edit the file as postgres: the server supplies the path, so root must not trust it.
   const file = await sql('SHOW hba_file', deadline);
   const next = `${file}.xcatha-next`;
-  const input = withHbaRules(`${await runAsPostgres(['cat', file], deadline)}\n`, dropped, added);
-  await runAsPostgres(['dd', `of=${next}`, 'status=none', 'conv=fsync'], deadline, input);
-  await runAsPostgres(['chmod', '600', next], deadline);
-  await runAsPostgres(['mv', next, file], deadline);
+  const input = withHbaRules(`${await outputAsPostgres(['cat', file], deadline)}\n`, dropped, added);
+  await outputAsPostgres(['dd', `of=${next}`, 'status=none', 'conv=fsync'], deadline, input);
+  await outputAsPostgres(['chmod', '600', next], deadline);
+  await outputAsPostgres(['mv', next, file], deadline);
 }
 
 /** Runs a command as postgres, and returns its output without the final newline. @throws Failure `db-provision`. */
-async function runAsPostgres(words: readonly string[], deadline: Deadline, input = ''): Promise<string> {
-  const [program = '', ...args] = asPostgres(...words);
-  const result = await run(program, args, { deadline, timeoutMs: 15_000, input });
+async function outputAsPostgres(words: readonly string[], deadline: Deadline, input = ''): Promise<string> {
+  const result = await asPostgres(words, { deadline, timeoutMs: 15_000, input });
   if (result.code === 0) return result.stdout;
   throw new Failure('db-provision', `the account postgres cannot do this: ${failureText(result)}`);
 }
@@ -277,20 +275,19 @@ export function withHbaRules(text: string, dropped: readonly string[], added: re
 async function initialize(deadline: Deadline): Promise<void> {
   if (hasClusters()) return;
   const server = await localServer(deadline);
-  const { data } = server;
-  if (existsSync(join(data, 'PG_VERSION'))) return;
-  const [program = '', ...args] = initdbCommand(server);
-  const result = await run(program, args, { deadline, timeoutMs: 120_000 });
+  if (existsSync(join(server.data, 'PG_VERSION'))) return;
+  const result = await initdb(server, { deadline, timeoutMs: 120_000 });
   if (result.code === 0) return;
-  throw new Failure('db-provision', `${data} cannot be made: ${failureCause(result)}`);
+  throw new Failure('db-provision', `${server.data} cannot be made: ${failureCause(result)}`);
 }
 
-/** The package's own script where it has one, since that also sets the SELinux labels. */
-function initdbCommand({ unit, data }: Server): string[] {
+/** Runs the package's own script where it has one, since that also sets the SELinux labels. */
+function initdb({ unit, data }: Server, options: RunOptions): Promise<CommandResult> {
   const version = pgdgVersionOf(unit);
   const script = version === undefined ? '/usr/bin/postgresql-setup' : pgdgProgram(version, `${unit}-setup`);
-  if (existsSync(script)) return [script, version === undefined ? '--initdb' : 'initdb'];
-  return asPostgres(version === undefined ? 'initdb' : pgdgProgram(version, 'initdb'), '--auth=ident', '-D', data);
+  if (existsSync(script)) return run(script, [version === undefined ? '--initdb' : 'initdb'], options);
+  const program = version === undefined ? 'initdb' : pgdgProgram(version, 'initdb');
+  return asPostgres([program, '--auth=ident', '-D', data], options);
 }
 
 /** Creates the account and its database. The account must be the owner, because from PostgreSQL 15 on no other may create tables. */
@@ -310,10 +307,10 @@ async function drop(deadline: Deadline): Promise<void> {
 async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
   await start(before, deadline);
   await drop(deadline);
-  await close(before, deadline);
+  await close(before, [], deadline);
 }
 
-async function close(before: OriginalServerState, deadline: Deadline): Promise<void> {
+async function close(before: OriginalServerState, _hosts: readonly string[], deadline: Deadline): Promise<void> {
   await start(before, deadline);
   await listenAt(before.listens, deadline);
   await editHbaRules([mark], [], deadline);
@@ -343,10 +340,10 @@ async function listenAt(listens: string | undefined, deadline: Deadline): Promis
 async function sql(statements: string, deadline: Deadline, database = 'postgres', stop?: AbortSignal): Promise<string> {
   const { port } = await xcatConnection(deadline);
   const flags = ['-X', '-w', '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1'];
-  const [program = '', ...args] = asPostgres(psqlProgram(), ...flags, '-p', String(port), '-d', database);
-  return runStatements('PostgreSQL', (options) => run(program, args, options), statements, deadline, stop);
+  const words = [psqlProgram(), ...flags, '-p', String(port), '-d', database];
+  return runStatements('PostgreSQL', (options) => asPostgres(words, options), statements, deadline, stop);
 }
 
-export function asPostgres(...words: string[]): string[] {
-  return ['runuser', '-u', 'postgres', '--', ...words];
+export function asPostgres(words: readonly string[], options: RunOptions): Promise<CommandResult> {
+  return run('runuser', ['-u', 'postgres', '--', ...words], options);
 }

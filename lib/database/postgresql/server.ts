@@ -33,11 +33,11 @@ export const postgresql: ServerKind = {
   immediateStopSignal: 'QUIT',
   // Debian's unit stops the server with a program that reads its configuration, and so hangs on dead storage. SIGINT requests the same
   // "fast" shutdown, and is what Red Hat's unit already uses.
-  unitSettings: () => ['ExecStop=', 'KillMode=mixed', 'KillSignal=SIGINT'],
+  unitSettings: ['ExecStop=', 'KillMode=mixed', 'KillSignal=SIGINT'],
   listenSetting: 'listen_addresses in postgresql.conf',
   bootUnits,
   runningUnits: () => runningUnits((unit) => unit.startsWith(template), template),
-  find: (connection, context) => (hasClusters() ? findCluster(connection, context) : findByUnit(connection, context)),
+  find,
   dataBelow,
   version,
   requireFittingVersion,
@@ -105,8 +105,13 @@ async function dataBelow(directory: string, deadline: Deadline): Promise<Server[
   });
 }
 
+function find(port: number, deadline: Deadline, unit?: string): Promise<Server> {
+  if (hasClusters()) return findCluster(port, deadline, unit);
+  return unit === undefined ? chooseServer(port, deadline) : serverOf(unit, deadline);
+}
+
 /** Finds the Debian cluster that has the port of xCAT's connection, or the unit that was named. */
-async function findCluster({ port }: DatabaseConnection, { unit, deadline }: DatabaseContext): Promise<Server> {
+async function findCluster(port: number, deadline: Deadline, unit?: string): Promise<Server> {
   const program = '/usr/bin/pg_lsclusters';
   if (!existsSync(program))
     throw new Failure('db-no-server', 'PostgreSQL is not installed on this node', ReturnCode.installed);
@@ -129,17 +134,13 @@ async function findCluster({ port }: DatabaseConnection, { unit, deadline }: Dat
   );
 }
 
-function findByUnit({ port }: DatabaseConnection, { unit, deadline }: DatabaseContext): Promise<Server> {
-  return unit === undefined ? chooseServer(port, deadline) : serverOf(unit, deadline);
-}
-
 async function version(context: DatabaseContext, expected?: string): Promise<string | undefined> {
   const units = hasClusters() ? [] : serverUnits();
   // With several installed, this node's own data does not say which one the shared data needs.
   for (const unit of expected !== undefined && units.length > 1 ? units : []) {
     if ((await installedVersion(unit, context)) === expected) return expected;
   }
-  const { unit } = await postgresql.find(parseConnection('Pg:'), context);
+  const { unit } = await find(databaseServers.postgresql.port, context.deadline, context.unit);
   return installedVersion(unit, context);
 }
 
@@ -165,13 +166,8 @@ async function requireFittingVersion({ unit, data }: Server, context: DatabaseCo
 
 /** Returns the end of the newest file of the logging collector, which writes one for each day of the week. */
 async function ownLog({ data }: Server, deadline: Deadline): Promise<string> {
-  const onData = (...words: string[]) =>
-    sharedStorage(data, deadline)
-      .run(words)
-      .then(
-        ({ stdout }) => stdout,
-        () => '',
-      );
+  const storage = sharedStorage(data, deadline);
+  const onData = async (...words: string[]) => (await storage.run(words).catch(() => undefined))?.stdout ?? '';
   const [newest] = (await onData('/bin/ls', '-t', join(data, 'log'))).split('\n');
   return newest ? onData('/usr/bin/tail', '--lines=20', join(data, 'log', newest)) : '';
 }

@@ -33,10 +33,7 @@ export const sqlite: Database = {
   /** There is no server to stop; xcatd, the only user of the files, is a later resource of the group and stopped by now. */
   async stop() {},
 
-  async check(context) {
-    await requireTables(context);
-    return undefined;
-  },
+  check: requireTables,
 
   whyWaiting: async () => (await import('./locks.js')).lockHolder(),
 
@@ -47,11 +44,10 @@ export const sqlite: Database = {
 
   version: async () => undefined,
   bootUnits: () => [],
-
   runningUnits: () => [],
 };
 
-async function requireTables({ deadline }: DatabaseContext): Promise<void> {
+async function requireTables({ deadline }: DatabaseContext): Promise<undefined> {
   const kinds = await sharedStorage(configurationDirectory, deadline).kinds(tableFiles);
   const missing = tableFiles.filter((_file, index) => kinds[index] !== 'file');
   if (missing.length === 0) return;

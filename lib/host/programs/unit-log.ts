@@ -28,21 +28,17 @@ export interface JournalLine extends OutputLine {
  * epoch). `logFile` is the end of a log that the daemon writes instead of the journal.
  */
 export async function unitError(unit: string, since: number, deadline: Deadline, logFile = ''): Promise<string> {
-  // systemctl returns before journald has stored the daemon's last lines.
-  await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
   return journalError(await recentLines(unit, deadline, since), logFile);
 }
 
 /** What a unit's processes have logged during its last run, without secrets. */
 export async function lastRunText(unit: string, deadline: Deadline, since = 0): Promise<string> {
-  await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
   const own = lastRun(await recentLines(unit, deadline, since)).filter(({ byManager }) => !byManager);
   return own.map(({ text }) => redact(text)).join('\n');
 }
 
 /** Whether a unit's last job was a stop, after `since` (ms since the epoch). systemd logs "Stopped" for no other end of a unit. */
 export async function wasStoppedOnRequest(unit: string, since: number, deadline: Deadline): Promise<boolean> {
-  await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
   const lines = await recentLines(unit, deadline, since);
   const job = lines.findLast(({ text, byManager }) => byManager && /^(Starting|Started|Stopped) /.test(text));
   return job?.text.startsWith('Stopped') ?? false;
@@ -50,6 +46,8 @@ export async function wasStoppedOnRequest(unit: string, since: number, deadline:
 
 /** The latest lines in the journal of a unit, of earlier starts too; none when the journal cannot be asked. */
 export async function recentLines(unit: string, deadline: Deadline, since = 0): Promise<JournalLine[]> {
+  // systemctl returns before journald has stored the daemon's last lines.
+  await run('journalctl', ['--sync'], { deadline, timeoutMs: 2000 });
   const format = ['-o', 'json', '--output-fields=_PID,PRIORITY,MESSAGE', '--no-pager'];
   const args = ['-u', `${unit}.service`, '-n', '200', ...format];
   const journal = await run('journalctl', args, { deadline, timeoutMs: 3000 });

@@ -1,4 +1,5 @@
 import type { Outcome } from '../../ocf/agent';
+import { type Diagnosis, firstMatch, type Row } from '../../ocf/decision-table';
 import { exitReasons, type ReasonId } from '../../ocf/exit-reasons';
 import type { Problem } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
@@ -29,14 +30,6 @@ export interface ServiceFacts {
 
 /** A restart that takes longer than this has failed, in seconds. */
 export const longestRestart = 300;
-
-interface Row<Facts> {
-  readonly when: string;
-  /** The exit reasons that the row gives. Empty if it passes on the problem's own. */
-  readonly ids: readonly ReasonId[];
-  /** Returns the reason if the row applies. A text gets the first of `ids`. */
-  readonly reason: (facts: Facts) => Problem | string | false | undefined;
-}
 
 interface ServiceRow extends Row<ServiceFacts & { readonly problem: Problem | undefined }> {
   /** `degraded` and `down` return 190. A service that is `down` is left so, and the deep monitor tries to start it. */
@@ -150,12 +143,8 @@ export const resourceTable: readonly Row<ResourceFacts>[] = [
   },
 ];
 
-export interface Diagnosis<R = ServiceRow> extends Problem {
-  readonly row: R;
-}
-
 /** Returns the diagnosis of a service, or undefined if it is healthy. */
-export function decide(facts: ServiceFacts): Diagnosis | undefined {
+export function decide(facts: ServiceFacts): Diagnosis<ServiceRow> | undefined {
   return firstMatch(serviceTable, { ...facts, problem: problemOf(facts) });
 }
 
@@ -170,7 +159,7 @@ export function isExplained(facts: ServiceFacts): boolean {
 
 /** Returns the monitor's result. The weightiest reason comes first, because Pacemaker keeps only 128 characters. */
 export function outcomeOf(services: readonly ServiceFacts[], resource: ResourceFacts): Outcome {
-  const rank = ({ row }: Diagnosis) => (row.result === 'failed' ? -1 : serviceTable.indexOf(row));
+  const rank = ({ row }: Diagnosis<ServiceRow>) => (row.result === 'failed' ? -1 : serviceTable.indexOf(row));
   const diagnoses = services.flatMap((facts) => decide(facts) ?? []).sort((one, other) => rank(one) - rank(other));
   const [worst] = diagnoses;
   if (worst?.row.result === 'failed') {
@@ -185,14 +174,4 @@ export function outcomeOf(services: readonly ServiceFacts[], resource: ResourceF
 
 function outcome(code: ReturnCode, id: ReasonId, problems: readonly Problem[]): Outcome {
   return { code, id, reason: problems.map(({ message }) => message).join('; ') };
-}
-
-function firstMatch<Facts, R extends Row<Facts>>(table: readonly R[], facts: Facts): Diagnosis<R> | undefined {
-  for (const row of table) {
-    const reason = row.reason(facts);
-    if (!reason) continue;
-    const { id, message } = typeof reason === 'string' ? { id: row.ids[0] ?? 'unexpected', message: reason } : reason;
-    return { row, id, message };
-  }
-  return undefined;
 }
