@@ -3,7 +3,7 @@ import { networkInterfaces } from 'node:os';
 import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import { killProcess, parentOf, processStartTime } from '../host/programs/processes';
+import { killProcess, processStartTime, withoutChildren } from '../host/programs/processes';
 import type { UnitDefinition } from '../host/programs/unit-definition';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { sharedStorage } from '../host/storage/storage';
@@ -171,7 +171,6 @@ export async function remakeConserverEntries(deadline: Deadline): Promise<void> 
 export function reloadConserverIfChanged(): void {
   const changedAt = (statSync(conserverFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) / 1000;
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
-  const pids = conserver.units().flatMap(unitProcesses);
-  const main = pids.find((pid) => !pids.includes(parentOf(pid) ?? 0));
+  const [main] = withoutChildren(conserver.units().flatMap(unitProcesses));
   if (main !== undefined && changedAt - bootedAt > (processStartTime(main) ?? 0)) killProcess(main, 'SIGHUP');
 }

@@ -38,12 +38,7 @@ const writtenLimitMs = 20_000;
 /** Tries to write to the storage, and returns "degraded" if it is full. @throws Failure `storage-*`. */
 export async function probeWrite(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
   const storage = sharedStorage(directory, deadline, writtenLimitMs);
-  try {
-    await storage.perform({ op: 'probe', directory: recordsDirectory(directory) });
-    return undefined;
-  } catch (error) {
-    return fullOutcome(error);
-  }
+  return storage.perform({ op: 'probe', directory: recordsDirectory(directory) }).then(() => undefined, fullOutcome);
 }
 
 /**

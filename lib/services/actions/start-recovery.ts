@@ -16,9 +16,8 @@ import {
   saveKeptEdits,
 } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
-import { failedNodes, recordFailedStart } from '../faults/failed-starts';
 import { note } from '../faults/notes';
-import { failureEverywhere, mayBeShared, sharedFault } from '../faults/shared-fault';
+import { failedNodes, failureEverywhere, mayBeShared, recordFailedStart, sharedFault } from '../faults/shared-fault';
 import { recordStarted } from '../running';
 import type { ServiceInstance } from '../selection';
 import { type NonXcatdService, startService } from './start-service';

@@ -8,7 +8,7 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import type { RoleState } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { virtualAddressesHere } from '../../vip/state';
-import { nodeRecordFile } from '../../xcat/records/node-record';
+import { nodeRecordFile, type OwnAddress } from '../../xcat/records/node-record';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import type { ServiceName } from '../catalogue';
 import { iscSettings } from '../dhcp/isc-conf';
@@ -34,12 +34,17 @@ const checkMs = 5000;
 
 export const noFormerHosts: FormerHosts = { servers: new Map(), listeners: new Map() };
 
-export async function formerHostsFor(master: string, { directory, deadline }: RoleState): Promise<FormerHosts> {
-  if (master === '') return noFormerHosts;
+/** The own addresses of all nodes, as their set-up has recorded them. @throws Failure `storage-*`. */
+export async function recordedAddresses({ directory, deadline }: RoleState): Promise<OwnAddress[]> {
   const nodes = corosyncNodes().flatMap(({ name }) => name ?? []);
   const records = await Promise.all(nodes.map((node) => nodeRecordFile(directory, node).read(deadline)));
-  const all = (await heldAddresses(deadline)).map(({ ip }) => ip);
-  const others = records.flatMap((record) => record?.addresses ?? []).filter(({ ip }) => !all.includes(ip));
+  return records.flatMap((record) => record?.addresses ?? []);
+}
+
+export async function formerHostsFor(master: string, roleState: RoleState): Promise<FormerHosts> {
+  if (master === '') return noFormerHosts;
+  const all = (await heldAddresses(roleState.deadline)).map(({ ip }) => ip);
+  const others = (await recordedAddresses(roleState)).filter(({ ip }) => !all.includes(ip));
 
   const virtual = [master, ...virtualAddressesHere().map(({ ip }) => ip)];
   const own = all.filter((ip) => !virtual.includes(ip));

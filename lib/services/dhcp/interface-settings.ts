@@ -9,8 +9,8 @@ import {
   tokensIn,
   unquoted,
 } from '../../host/files/config-tokens';
+import type { Network } from '../../host/network/ip-address';
 import { isKeaText, type KeaValue, keaSubnet, keaValuesWithoutReservations, memberText } from './kea-conf';
-import type { Subnet } from './options';
 
 // Where the files of ISC dhcpd and Kea name interfaces.
 
@@ -18,7 +18,7 @@ export interface InterfaceSetting {
   /** Identifies the setting, also after makedhcp has rewritten the file. */
   readonly id: string;
   readonly isList: boolean;
-  readonly subnet?: Subnet | undefined;
+  readonly subnet?: Network | undefined;
   /** In Kea's list, an interface may be followed by /ADDRESS. */
   readonly entries: readonly string[];
   readonly edit: (entries: readonly string[]) => Edit[];

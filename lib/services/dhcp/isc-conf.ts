@@ -10,7 +10,7 @@ import {
   type Token,
   unquoted,
 } from '../../host/files/config-tokens';
-import { hexDigits, prefixLength } from '../../host/network/ip-address';
+import { hexDigits, type Network, prefixLength } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { type Setting, successorOf } from '../data/settings';
 import {
@@ -19,7 +19,6 @@ import {
   isServerOption,
   type MissingIdentifier,
   replacedServers,
-  type Subnet,
   withListedServers,
   withLocationServers,
 } from './options';
@@ -103,7 +102,7 @@ function serverInExpression(name: string, token: Token, hosts: ServerReplacement
   return encoded([...Buffer.from(text, 'latin1')]) ?? (replaced === text ? token.text : `"${replaced}"`);
 }
 
-export function iscSubnet({ keyword, values: [net, , mask], open }: Statement): Subnet | undefined {
+export function iscSubnet({ keyword, values: [net, , mask], open }: Statement): Network | undefined {
   const prefix = keyword === 'subnet' && open ? prefixLength(unquoted(mask)) : undefined;
   return prefix === undefined ? undefined : { ip: unquoted(net), prefix };
 }

@@ -9,6 +9,7 @@ import {
   tokensIn,
   unquoted,
 } from '../../host/files/config-tokens';
+import type { Network } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { type Setting, successorOf } from '../data/settings';
 import {
@@ -17,7 +18,6 @@ import {
   isServerOption,
   type MissingIdentifier,
   optionName,
-  type Subnet,
   withListedServers,
   withLocationServers,
 } from './options';
@@ -138,7 +138,7 @@ function nameOfOption(option: KeaValue | undefined): string {
 }
 
 /** The network of an object that is an IPv4 subnet. */
-export function keaSubnet(object: KeaValue | undefined): Subnet | undefined {
+export function keaSubnet(object: KeaValue | undefined): Network | undefined {
   const [, ip, prefix] = /^\s*([\d.]+)\/(\d+)\s*$/.exec(memberText(object, 'subnet')) ?? [];
   return ip === undefined ? undefined : { ip, prefix: Number(prefix) };
 }

@@ -1,4 +1,5 @@
 import type { Edit } from '../../host/files/config-tokens';
+import type { Network } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { successorOf } from '../data/settings';
 
@@ -73,16 +74,11 @@ export function withListedServers(text: string, hosts: ServerReplacements): stri
     .join(',');
 }
 
-export interface Subnet {
-  readonly ip: string;
-  readonly prefix: number;
-}
-
 /** Returns the server identifier for a subnet, if it needs one. */
-export type Identify = (subnet: Subnet) => string | undefined;
+export type Identify = (subnet: Network) => string | undefined;
 
 /** A subnet that lacks its server identifier, with the edit that adds it, if there is a place for it. */
 export interface MissingIdentifier {
-  readonly subnet: Subnet;
+  readonly subnet: Network;
   readonly edit: Edit | undefined;
 }

@@ -10,7 +10,7 @@ import { type Edit, insertionAfter, unquoted } from '../../host/files/config-tok
 import { lineWords } from '../../host/files/text-file';
 import { namesInLine, readHosts } from '../../host/names/hosts-file';
 import { heldAddresses } from '../../host/network/addresses';
-import { isIPv4, sameNetwork } from '../../host/network/ip-address';
+import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { virtualAddressesHere } from '../../vip/state';
@@ -19,7 +19,7 @@ import { rejectionOfRewrite } from '../data/checkers';
 import { parseInterfaceEntries } from '../dhcp/interfaces';
 import { running } from '../running';
 import { missingListeners, repeatedListeners, sourceOptions } from './listen-on';
-import { type Network, networkOf, readNamedConf } from './named-conf';
+import { networkOf, readNamedConf } from './named-conf';
 
 // named sends from the host's own address, but secondaries, primaries and forwarders know the management node by a virtual one. xCAT has no
 // setting for that, and makedns -n discards every edit. So systemd runs this correction whenever named starts (see named.ts).

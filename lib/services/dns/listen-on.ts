@@ -1,10 +1,10 @@
 import { type ConfigFiles, statementsOf } from '../../host/files/config-files';
 import type { Statement } from '../../host/files/config-statements';
 import { type Edit, removal, replacement, unquoted } from '../../host/files/config-tokens';
-import { isIPv4, sameNetwork } from '../../host/network/ip-address';
+import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import type { Setting } from '../data/settings';
-import { type Network, networkOf } from './named-conf';
+import { networkOf } from './named-conf';
 
 // The addresses on which named listens and from which it sends. Other address lists belong to the administrator.
 

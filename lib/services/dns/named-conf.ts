@@ -2,15 +2,11 @@ import { dirname, resolve } from 'node:path';
 import { type ConfigFiles, pathIn, readConfigFiles, readIncluding, statementsOf } from '../../host/files/config-files';
 import { blocksOf, childOf, type Statement } from '../../host/files/config-statements';
 import { unquoted } from '../../host/files/config-tokens';
+import type { Network } from '../../host/network/ip-address';
 import type { SiteTable } from '../../xcat/client';
 import { namedConfigurations } from './main-files';
 
 // Parses the parts of named's configuration that xcatha needs.
-
-export interface Network {
-  readonly ip: string;
-  readonly prefix: number;
-}
 
 export interface Zone {
   /** In lower case, with the final dot. */

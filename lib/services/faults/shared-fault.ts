@@ -6,11 +6,11 @@ import { lastRunText } from '../../host/programs/unit-log';
 import { sharedStorage } from '../../host/storage/storage';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, type Problem } from '../../ocf/failure';
-import { corosyncNodes } from '../../pacemaker/corosync';
 import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
-import { nodeRecordFile } from '../../xcat/records/node-record';
+import type { ServiceName } from '../catalogue';
 import { checkRewrite } from '../data/checkers';
+import { recordedAddresses } from '../data/peer-addresses';
 import { isIsc } from '../dhcp/dhcpd';
 import { interfacesHere } from '../dhcp/interface-names';
 import { unusableInterfaces } from '../dhcp/unusable-interfaces';
@@ -25,7 +25,6 @@ import {
   readConfiguration,
   zoneError,
 } from './configuration';
-import { failedNodes } from './failed-starts';
 
 // Tells a fault of the shared data, which no restart or failover can cure, from a fault of this host. Starts and monitors both ask here.
 // The shared data is blamed only on evidence. Everything else fails over, until a second node has failed too.
@@ -117,13 +116,10 @@ async function isEditRejected(
 }
 
 /** Whether a message names an interface that this host lacks and another one has. */
-async function namesPeerInterface(message: string, { directory, deadline }: RoleState): Promise<boolean> {
+async function namesPeerInterface(message: string, roleState: RoleState): Promise<boolean> {
   const { names } = interfacesHere();
   const words = message.split(/[\s'",;()]+/).filter((word) => !names.includes(word));
-  const records = await Promise.all(
-    corosyncNodes().map(({ name = '' }) => nodeRecordFile(directory, name).read(deadline)),
-  );
-  return records.some((record) => record?.addresses?.some(({ nic }) => words.includes(nic)));
+  return (await recordedAddresses(roleState)).some(({ nic }) => words.includes(nic));
 }
 
 /** Returns the sign that an edit has named the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */
@@ -170,4 +166,18 @@ export async function failureEverywhere(
 /** Whether a failure counts towards `fails-everywhere`. An xcatd that does not run always fails: its resource has no use without it. */
 export function mayBeShared({ name }: ServiceInstance, { id }: Problem): boolean {
   return name === 'xcatd' ? id === 'xcatd-certificates' : !id.startsWith('storage-');
+}
+
+/** The nodes on which a service has failed to start since it last worked. Like the next two, it throws Failure `storage-*`. */
+export async function failedNodes(name: ServiceName, roleState: RoleState): Promise<string[]> {
+  const nodes = await roleState.read(`failed-${name}`);
+  return Array.isArray(nodes) ? nodes : [];
+}
+
+export async function recordFailedStart(name: ServiceName, node: string, roleState: RoleState): Promise<void> {
+  await roleState.write(`failed-${name}`, [...new Set([...(await failedNodes(name, roleState)), node])]);
+}
+
+export function clearFailedStarts(name: ServiceName, roleState: RoleState): Promise<void> {
+  return roleState.remove(`failed-${name}`);
 }

@@ -1,3 +1,4 @@
+import { uptimeSeconds } from '../../host/clock';
 import { listeningPorts } from '../../host/network/ports';
 import { unitError, wasStoppedOnRequest } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -7,15 +8,15 @@ import type { Deadline } from '../../ocf/deadline';
 import type { Problem } from '../../ocf/failure';
 import { openRoleState } from '../../role-state/role-state';
 import { xcatdUnit } from '../../xcat/layout';
-import { catalogue, unitsOf } from '../catalogue';
-import { notesOf } from '../faults/notes';
+import { catalogue, type ServiceName, unitsOf } from '../catalogue';
+import { isBeingConfigured } from '../faults/configuration';
+import { note, notesOf } from '../faults/notes';
 import { sharedFault } from '../faults/shared-fault';
 import type { Running } from '../running';
 import type { ServiceInstance } from '../selection';
 import { xcatdProcesses } from '../xcatd/service';
 import { isExplained, problemOf } from './diagnosis';
 import { type Observation, serviceProblem } from './processes';
-import { awaitRestart, restartSeconds } from './restarts';
 import { followSite } from './upkeep';
 
 // Gathers the facts that may explain a service's problem.
@@ -97,4 +98,58 @@ async function withLoggedError(
   const unit = catalogue[name].inKernel ? undefined : units.find((one) => unitProcesses(one).length === 0);
   const cause = unit && (await unitError(unit, Date.now() - recentLogMs, deadline));
   return cause ? { id: problem.id, message: `${problem.message}: ${cause}` } : problem;
+}
+
+// Administrators, packages and xCAT's commands restart services. A monitor that meets a restart must not count it as a failure.
+
+/** Time of a monitor reserved for a final check of services that were being restarted, ms. */
+const finalCheckMs = 3000;
+const pollMs = 300;
+/** This many automatic restarts within this time are a crash loop. */
+const crashLoop = { restarts: 4, seconds: 60 };
+
+/** `over`: the service should be checked again. `unfinished`: a deliberate restart outlasts the monitor. `looping`: it keeps crashing. */
+type Restart = 'none' | 'over' | 'unfinished' | 'looping';
+
+/**
+ * Waits while a service is being restarted. Its problem was found after `since`, in seconds after boot. Whenever systemd is about to retry
+ * a start, `findFault` is asked for a reason why that is futile, which ends the wait.
+ */
+async function awaitRestart(
+  { name, units }: ServiceInstance,
+  since: number,
+  findFault: () => Promise<Problem | undefined>,
+  { instance, deadline }: ActionContext,
+): Promise<{ readonly restart: Restart; readonly fault?: Problem }> {
+  const patience = deadline.reserving(finalCheckMs);
+  for (let hasWaited = false; ; hasWaited = true) {
+    const after = hasWaited || patience.passed() ? Number.POSITIVE_INFINITY : since;
+    const { isChanging, isStopped, hasCrashed, restarts } = await unitActivity(units, after, deadline);
+    // makedns -n keeps named stopped while it writes the zones.
+    const isUnderWay = isChanging || catalogue[name].isStarting?.(after) || (isStopped && isBeingConfigured(name));
+    if (!isUnderWay) return { restart: hasWaited ? 'over' : 'none' };
+    const isRetried = isChanging && hasCrashed;
+    if (isRetried && isCrashLoop(instance, name, restarts)) return { restart: 'looping' };
+    if (patience.passed()) return { restart: isRetried ? 'none' : 'unfinished' };
+    const fault = isRetried && (await findFault());
+    if (fault) return { restart: 'none', fault };
+    await patience.sleep(pollMs);
+  }
+}
+
+/** Returns for how long a restart has been under way, in seconds. The first call starts the count at `since`. */
+function restartSeconds(resource: string, name: ServiceName, since: number): number {
+  const { restartingSince = since } = notesOf(resource)[name] ?? {};
+  note(resource, name, { restartingSince });
+  return uptimeSeconds() - restartingSince;
+}
+
+/** Counts across monitors, because a service that comes up between its crashes passes some of them. */
+function isCrashLoop(resource: string, name: ServiceName, restarts: number): boolean {
+  const { crash } = notesOf(resource)[name] ?? {};
+  const at = uptimeSeconds();
+  if (crash && restarts >= crash.restarts && at - crash.at < crashLoop.seconds)
+    return restarts - crash.restarts >= crashLoop.restarts;
+  note(resource, name, { crash: { restarts, at } });
+  return false;
 }
