@@ -22,7 +22,6 @@ import { lastRecorded } from '../required/reports';
 import { forgetSite, type Running, recallRunning, running, updateState } from '../running';
 import {
   ownedUnitNames,
-  type RequestedServices,
   requestedForAction,
   type ServiceInstance,
   type ServiceOptions,
@@ -31,26 +30,14 @@ import {
 } from '../selection';
 import { requestsText, runningRequests } from '../xcatd/requests';
 import { restartedMeanwhile, stopService, stopWith } from './stop-service';
-import { type ServiceContext, serviceContext } from './with-retries';
+import { serviceContext } from './with-retries';
 
 // The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.
 
-interface Shutdown {
-  readonly context: ActionContext;
-  readonly retry: ServiceContext;
-  readonly state: Running | undefined;
-  readonly roleState: RoleState | undefined;
-  readonly storageAnswers: boolean;
-  readonly asked: RequestedServices;
-  /** What is to be stopped: xcatd (one or none), and the other services. */
-  readonly xcatd: readonly ServiceInstance[];
-  readonly others: readonly ServiceInstance[];
-  /** The services to stop that this resource started and that still have processes. */
-  readonly active: readonly ServiceInstance[];
-}
+type Shutdown = Awaited<ReturnType<typeof prepareStop>>;
 
 /** Saves the role state for the next node while xcatd still runs, and finds out what has to be stopped. */
-export async function prepareStop(options: ServiceOptions, context: ActionContext): Promise<Shutdown> {
+export async function prepareStop(options: ServiceOptions, context: ActionContext) {
   const { deadline, log, instance } = context;
   // A process that waits for dead storage does not end by itself.
   const [storageAnswers] = await Promise.all([sharedStorageAnswers(), holdClients(vipState.all(), context)]);
@@ -67,6 +54,7 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   const ofOtherResources = running.all().flatMap((other) => other.services);
   const asked = requestedForAction(options, context, state?.asked);
   const services = servicesToStop(asked, started, ofOtherResources);
+  // The services to stop that this resource started and that still have processes.
   const active = started.filter(
     ({ name, units }) =>
       serviceNamesOf(services).includes(name) && units.some((unit) => unitProcesses(unit).length > 0),
