@@ -9,13 +9,14 @@ import {
   type ReplacedWords,
   replaceServersInFiles,
   restoreInFiles,
+  wordsToReplace,
 } from '../xcat/references/boot-files';
 import { applyChanges, changeLines, undoChanges } from '../xcat/references/change';
 import type { TableRows } from '../xcat/references/rows';
 import { runningNodeCommands } from '../xcat/references/running-nodes';
 import { serviceNodeRange } from '../xcat/references/service-nodes';
 import type { AttributeChange } from '../xcat/tables';
-import type { StepIo } from './step';
+import type { StepIo, StepRun, StepUndo } from './step';
 
 // Corrects the addresses in xCAT's tables and boot files, for the set-up, a removal and the retirement of an address.
 
@@ -73,20 +74,30 @@ export async function correct(find: () => Promise<References>, work: StepIo): Pr
   }
 }
 
+/** Like `correct`, for a running pair: notes each attempt for `undoCorrections`, and updates the consoles. */
+export async function correctRunning(
+  find: () => Promise<References>,
+  work: StepRun<AttributesMemo, unknown>,
+): Promise<References> {
+  const attempts = [...(work.memo?.attempts ?? [])];
+  const first = await correct(async () => {
+    const found = await find();
+    attempts.push({ changes: found.changes, words: wordsToReplace(found.files, found.addressing.exchange) });
+    await work.note({ attempts });
+    return found;
+  }, work);
+  await updateConsoles({ attempts }, work);
+  return first;
+}
+
 /** Reverts what the attempts have changed. The data must be attached. */
-export async function undoCorrections({
-  memo: { attempts },
-  progress,
-  warn,
-}: Pick<StepIo, 'progress' | 'warn'> & { readonly memo: AttributesMemo }): Promise<void> {
-  for (const { changes, words } of [...attempts].reverse()) {
+export async function undoCorrections(work: StepUndo<AttributesMemo>): Promise<void> {
+  const { memo, progress } = work;
+  for (const { changes, words } of memo.attempts.toReversed()) {
     await undoChanges(changes, { progress });
     await restoreInFiles(words, { progress });
   }
-  await updateConsoles(
-    attempts.flatMap(({ changes }) => changes),
-    { progress, warn },
-  );
+  await updateConsoles(memo, work);
 }
 
 export function runningNodeLines(found: References): string[] {
@@ -117,11 +128,11 @@ export function affectsConserver(changes: readonly AttributeChange[]): boolean {
 }
 
 /** Runs makeconservercf if the changes affect conserver. A failure is only a warning, since the tables are already correct. */
-export async function updateConsoles(
-  changes: readonly AttributeChange[],
+async function updateConsoles(
+  { attempts }: AttributesMemo,
   { progress, warn }: Pick<StepIo, 'progress' | 'warn'>,
 ): Promise<void> {
-  if (!affectsConserver(changes)) return;
+  if (!affectsConserver(attempts.flatMap(({ changes }) => changes))) return;
   await sleep(cacheMs);
   progress('makeconservercf');
   await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>

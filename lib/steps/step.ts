@@ -186,6 +186,8 @@ export interface StepRun<Memo = unknown, Context = SetupContext> extends StepIo 
   note(memo: Memo): Promise<void>;
 }
 
+export type StepUndo<Memo> = Pick<StepIo, 'progress' | 'warn'> & { readonly memo: Memo };
+
 /**
  * One step of the set-up. `check` changes nothing, and returns the problems that it finds rather than throwing. `run` can be killed at any
  * moment and run again. `undo` rolls back a complete or partial `run`, and can also be repeated. `run` and `undo` throw on failure.
@@ -204,7 +206,7 @@ export interface Step<Memo = unknown, Context = SetupContext> {
    * Rolls the step back using only the memo, since the cluster or the storage may be unavailable by then. It is called only if `run` has
    * written a memo, before which it changes nothing. Omitted if the undo of an earlier step covers this one.
    */
-  undo?(work: Pick<StepIo, 'progress' | 'warn'> & { readonly memo: Memo }): Promise<void>;
+  undo?(work: StepUndo<Memo>): Promise<void>;
 }
 
 /** One step of the removal. It has no undo. `run` can be killed at any moment and run again, and never deletes the administrator's data. */

@@ -17,18 +17,11 @@ import { addressingHere, clusterAddresses, pairHere } from '../../site/facts/hos
 import { virtualAddressesOf } from '../../site/facts/settings';
 import { sampleText } from '../../site/finding';
 import { mentionsPlan, readdressProblems, readdressRunning, runningConfigurations } from '../../steps/readdress';
-import {
-  type AttributesMemo,
-  correct,
-  planOf,
-  type References,
-  undoCorrections,
-  updateConsoles,
-} from '../../steps/references';
+import { type AttributesMemo, correctRunning, planOf, type References, undoCorrections } from '../../steps/references';
 import { type Step, StepPlan } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
-import { bootFilePaths, findBootFiles, wordsToReplace } from '../../xcat/references/boot-files';
+import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
 import { readServerTables, uncorrectable } from '../../xcat/references/corrections';
 import { retirementChanges, successionOf } from '../../xcat/references/retired-addresses';
 import { type TableRows, withChanges } from '../../xcat/references/rows';
@@ -61,17 +54,7 @@ export const references: Step<AttributesMemo, Retirement> = {
   },
 
   async run(work) {
-    const attempts = [...(work.memo?.attempts ?? [])];
-    await correct(async () => {
-      const { references: found } = await referencesTo(work.context);
-      attempts.push({ changes: found.changes, words: wordsToReplace(found.files, found.addressing.exchange) });
-      await work.note({ attempts });
-      return found;
-    }, work);
-    await updateConsoles(
-      attempts.flatMap(({ changes }) => changes),
-      work,
-    );
+    await correctRunning(async () => (await referencesTo(work.context)).references, work);
   },
 
   async undo(work) {

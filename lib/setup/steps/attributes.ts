@@ -19,12 +19,12 @@ import {
   type AttributesMemo,
   affectsConserver,
   correct,
+  correctRunning,
   nodeCommands,
   planOf,
   type References,
   runningNodeLines,
   undoCorrections,
-  updateConsoles,
 } from '../../steps/references';
 import {
   isActiveHere,
@@ -41,7 +41,7 @@ import { attachedSet } from '../../xcat/attached';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { readTable, siteOf } from '../../xcat/client';
 import { type Addressing, formerReplacements, singleHostAddressing } from '../../xcat/references/addressing';
-import { bootFilePaths, findBootFiles, wordsToReplace } from '../../xcat/references/boot-files';
+import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
 import { corrections, readServerTables, type TableReader, uncorrectable } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import { type TableRows, withChanges } from '../../xcat/references/rows';
@@ -64,17 +64,13 @@ export const attributes: Step<AttributesMemo> = {
   check: (context) => planAttributes(context),
 
   async run(work) {
-    const { context, note, warn } = work;
-    const found = await correct(async () => {
+    const { context, warn } = work;
+    const find = async () => {
       const references = await hostReferences(context);
-      if (context.mode === 'join') {
-        const words = wordsToReplace(references.files, references.addressing.exchange);
-        await note({ attempts: [...attemptsIn(context), { changes: references.changes, words }] });
-      }
       ignoreInCopies(context.attachments, references.files);
       return references;
-    }, work);
-    if (context.mode === 'join') await updateConsoles(changesIn(context), work);
+    };
+    const found = context.mode === 'join' ? await correctRunning(find, work) : await correct(find, work);
     // The plan has these already, unless it could not read the tables.
     for (const warning of warningsOf(found, context)) warn(warning);
   },
@@ -134,12 +130,9 @@ const runningNodesWarning =
   'running nodes keep the old address until they boot: afterwards, update them with the xdsh commands of the plan';
 
 /** Returns the changes that this run has recorded, including those from before an interruption. */
-function changesIn(context: SetupContext): AttributeChange[] {
-  return attemptsIn(context).flatMap(({ changes }) => changes);
-}
-
-function attemptsIn({ journal }: SetupContext): AttributesMemo['attempts'] {
-  return (journal.entry('attributes')?.memo as AttributesMemo | undefined)?.attempts ?? [];
+function changesIn({ journal }: SetupContext): AttributeChange[] {
+  const memo = journal.entry('attributes')?.memo as AttributesMemo | undefined;
+  return memo?.attempts?.flatMap(({ changes }) => changes) ?? [];
 }
 
 /** @throws Failure `xcat-table`; Error. */
