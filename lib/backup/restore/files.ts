@@ -145,9 +145,14 @@ export const restoreFiles: Step<FilesMemo> = {
     await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
-  /** Deleting is safe: no management node has used these files, and the backup still has them. */
-  async undo({ memo: { directory, node, placed } }) {
+  /** Keeps the files if xCAT may have used them. Otherwise deleting is safe: the backup still has them. */
+  async undo({ memo: { directory, node, placed }, warn }) {
+    if (!(await isOwnData({ directory, node, moved: placed }))) return;
+    // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
+    await removeRecord(manifestFile(directory).path);
+    const wasAttached = (await readOwner(directory, Deadline.in(smallMs)))?.byCluster;
     if (attachedSet()) throw new Error(`${directory} is still attached`);
+    if (wasAttached) await setAside(directory, placed, warn);
     await removeStaging(stagingPlace(directory, node));
     for (const path of placed) {
       await removeTree(directory + path);
@@ -172,9 +177,7 @@ async function problemsOf(context: SetupContext): Promise<string[]> {
   for (const place of restoredPaths(restore).map((path) => directory + path))
     if (place !== roleStateDirectory(directory) && (await existsOnStorage(directory, place)))
       problems.push(inTheWay(place));
-  const own = context.journal.isDone('data')
-    ? { bytes: 0, inodes: 0 }
-    : await localSize(localPathsContext(context).attachments);
+  const own = await localSize(context.journal.isDone('data') ? [] : localPathsContext(context).attachments);
   const sizes = (restore.backup?.files ?? []).map((name) => statSync(join(restore.path, name)).size);
   const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
   return shortage === undefined ? problems : [...problems, shortage];
@@ -205,22 +208,6 @@ async function removeTree(place: string): Promise<void> {
   await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: archiveMs });
 }
 
-const limitMs = 30_000;
-
-/** The step "restore-files", with an undo that keeps the files if xCAT may have used them. */
-export const guardedFiles: typeof restoreFiles = {
-  ...restoreFiles,
-  async undo(work) {
-    const { directory, node, placed } = work.memo;
-    if (!(await isOwnData({ directory, node, moved: placed }))) return;
-    // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
-    await removeRecord(manifestFile(directory).path);
-    const wasAttached = (await readOwner(directory, Deadline.in(limitMs)))?.byCluster;
-    if (wasAttached && !attachedSet()) await setAside(directory, placed, work.warn);
-    await restoreFiles.undo?.(work);
-  },
-};
-
 /**
  * Keeps the restored files aside. The run's xcatd has answered at the virtual address, and still does after a kill, so someone may have
  * changed them.
@@ -228,7 +215,7 @@ export const guardedFiles: typeof restoreFiles = {
 async function setAside(directory: string, paths: readonly string[], warn: (text: string) => void): Promise<void> {
   const kept = join(recordsDirectory(directory), 'kept', `restore-${Date.now()}`);
   // Without the directories above them, such as /root, the paths might be readable by others.
-  await runOk('mkdir', ['-p', '-m', '700', kept], { timeoutMs: limitMs });
+  await runOk('mkdir', ['-p', '-m', '700', kept], { timeoutMs: smallMs });
   for (const path of paths) {
     if (await existsOnStorage(directory, directory + path)) await moveTree(directory + path, kept + path);
   }

@@ -7,7 +7,7 @@ import type { StepId } from '../../site/journal';
 import { needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { isDataUsed, overwriteProblem } from '../../steps/used-data';
 import { standardPaths } from '../../xcat/layout';
-import { copyLocalData, guardedFiles, localPathsContext, restoreOf } from './files';
+import { copyLocalData, localPathsContext, restoreFiles, restoreOf } from './files';
 import { gapWarnings, listMissing } from './gaps';
 import { startGroup, stopGroup, unrestoredResources } from './group';
 import { localFiles } from './local-files';
@@ -23,14 +23,15 @@ function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step
   return { ...step, applies: (context) => condition(context) && (step.applies?.(context) ?? true) };
 }
 
-/** Wraps a step that replaces the tables, so that it is refused once a management node has used them. */
-function unlessUsed(step: Step): Step {
-  const check = async (context: SetupContext): Promise<StepPlan> => {
-    const found = await step.check(context);
-    const overwrites = found.state === 'todo' && (await isDataUsed(context.journal));
-    return overwrites ? StepPlan.impossible(overwriteProblem(context.directory)) : found;
-  };
-  return { ...step, check };
+/** Wraps a step, so that `amend` has the last word on the result of its check. */
+function amended(step: Step, amend: (found: StepPlan, context: SetupContext) => StepPlan | Promise<StepPlan>): Step {
+  return { ...step, check: async (context) => amend(await step.check(context), context) };
+}
+
+/** Refuses a step that replaces the tables, once a management node has used them. */
+async function unlessUsed(found: StepPlan, { journal, directory }: SetupContext): Promise<StepPlan> {
+  const overwrites = found.state === 'todo' && (await isDataUsed(journal));
+  return overwrites ? StepPlan.impossible(overwriteProblem(directory)) : found;
 }
 
 /** The steps that replace set-up steps in a restore. */
@@ -39,18 +40,18 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   'vip-free': (step) => [onlyIf(isNewPair, step), stopGroup],
   // Little is copied, and "data" does that.
   'pre-copy': () => [],
-  data: () => [copyLocalData, guardedFiles, localFiles],
+  data: () => [copyLocalData, restoreFiles, localFiles],
   shares: () => [],
   // No other node is active.
   admission: () => [],
-  links: (step) => [unlessUsed(serverDump), step, unlessUsed(csvDump), listMissing],
+  links: (step) => [amended(serverDump, unlessUsed), step, amended(csvDump, unlessUsed), listMissing],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [
     { ...onlyIf(isFromDump, step), check: (context) => planAttributes(context, dumpReader(context)) },
   ],
-  database: (step) => [{ ...step, check: async (context) => withAccess(await step.check(context), context) }],
+  database: (step) => [amended(step, withAccess)],
   ssh: withSavedKeys,
-  register: (step) => [onlyIf(isNewPair, withUnrestoredResources(step))],
+  register: (step) => [onlyIf(isNewPair, amended(step, withUnrestoredResources))],
 };
 
 /** The set-up of a first node, with the data of a backup. Where the group is registered, it is stopped first and started last. */
@@ -73,12 +74,8 @@ function withAccess(found: StepPlan, context: SetupContext): StepPlan {
   return StepPlan.todo(`grant the nodes and service nodes access to ${context.database}`);
 }
 
-function withUnrestoredResources(step: Step): Step {
-  const check = async (context: SetupContext): Promise<StepPlan> => {
-    const found = await step.check(context);
-    return { ...found, warnings: [...(found.warnings ?? []), ...(await unrestoredResources(context))] };
-  };
-  return { ...step, check };
+async function withUnrestoredResources(found: StepPlan, context: SetupContext): Promise<StepPlan> {
+  return { ...found, warnings: [...(found.warnings ?? []), ...(await unrestoredResources(context))] };
 }
 
 /** Makes the step use the host keys in the shared directory, as on a joining node. */
