@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { planOf } from '../backup/restore/plan';
-import { removalSteps } from '../setup/plan';
+import { removalPlan } from '../setup/plan';
 import { lossesOf, prepareRemoval } from '../setup/removal';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
 import { Journal } from '../site/journal';
@@ -81,7 +81,7 @@ function switchedByRollback(journal: Journal | undefined): SwitchedPath[] {
 
 async function removal(context: RemovalContext): Promise<Change> {
   const { node, withoutStorage, takesData, attachments } = context;
-  const checked = await checkPlan(removalSteps(), context);
+  const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
   const replaced = takesData ? attachments.map(({ path }) => path) : [];
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;

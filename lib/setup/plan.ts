@@ -74,8 +74,3 @@ export const removalPlan: readonly RemovalStep[] = [
   removeDrbd,
   leave,
 ];
-
-/** Returns the removal steps that apply to this node. */
-export function removalSteps(): RemovalStep[] {
-  return removalPlan.filter((step) => step.applies?.() ?? true);
-}

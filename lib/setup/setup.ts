@@ -107,11 +107,7 @@ export async function prepare(
   const context = await preflight(options, earlier, log, waiting);
   if ('perform' in context) return context;
   const plan = planOf(options);
-  const checked = await checkPlan(
-    plan.steps.filter((step) => step.applies?.(context) ?? true),
-    context,
-    (step) => waiting(`planning the step: ${step.name}`),
-  );
+  const checked = await checkPlan(plan.steps, context, (step) => waiting(`planning the step: ${step.name}`));
   waiting("comparing this host's files and jobs");
   const { warnings, notes } = await hostRemarks(context);
   return {

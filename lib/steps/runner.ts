@@ -44,15 +44,16 @@ export async function runStage<T>(reporter: Reporter, stage: Stage, work: () => 
   }
 }
 
-/** Runs the check of every step. @throws Refusal with all problems if a step is impossible, or with the error if a check fails. */
-export async function checkPlan<Context, AStep extends { check(context: Context): Promise<StepPlan> }>(
+/** Runs the check of every step that applies. @throws Refusal with all problems if a step is impossible, or with the error if a check fails. */
+export async function checkPlan<Context, AStep extends Pick<Step<unknown, Context>, 'applies' | 'check'>>(
   steps: readonly AStep[],
   context: Context,
   onCheck?: (step: AStep) => void,
 ): Promise<CheckedStep<AStep>[]> {
+  const applying = steps.filter((step) => step.applies?.(context) ?? true);
   const checked: CheckedStep<AStep>[] = [];
   try {
-    for (const step of steps) {
+    for (const step of applying) {
       onCheck?.(step);
       checked.push({ step, finding: await step.check(context) });
     }

@@ -48,8 +48,7 @@ export async function prepareRetirement(given: Options, log: Log): Promise<Prepa
   });
   const unknown = unknownValues(context);
   if (unknown.length > 0) throw new Refusal(unknown);
-  const steps = retirementPlan.filter((step) => step.applies?.(context) ?? true);
-  return { context, checked: await checkPlan(steps, context) };
+  return { context, checked: await checkPlan(retirementPlan, context) };
 }
 
 /**
