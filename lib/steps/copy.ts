@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
+import type { Attachment } from '../host/storage/attachment';
 import { bytesText, type TreeSize, treeSize } from '../host/storage/directory';
 import { reachablePath, runIn, type Tree } from '../host/storage/local-tree';
 import { lacksAttributes, type Mount, mountOf, pathBehindLinks, readMounts } from '../host/storage/mounts';
@@ -19,7 +20,7 @@ import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { recordsDirectory } from '../xcat/layout';
 import { acceptChanges, dropListing, hasListing, listChanges } from './changed-files';
-import type { StepIo } from './step';
+import type { StepIo, StepRun } from './step';
 
 type CopyIo = Pick<StepIo, 'progress' | 'stop'>;
 
@@ -136,6 +137,12 @@ export async function preCopy(copies: readonly Copy[], { progress, stop }: CopyI
     if (tookMs < shortPassMs || tookMs > beforeMs / 2) return;
     beforeMs = tookMs;
   }
+}
+
+/** Makes the first copy of local paths, in this node's staging directory. @throws as preCopy. */
+export function preCopyIn(local: readonly Attachment[], work: StepRun): Promise<void> {
+  const copies = local.map(({ path }) => incomingCopy(path, work.context.directory, work.context.node));
+  return preCopy(copies, work);
 }
 
 interface LastPass {

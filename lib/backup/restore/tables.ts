@@ -5,17 +5,16 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { provisionFor } from '../../database/provisions';
 import { serverDumps } from '../../database/server-dumps';
 import { unpack } from '../../host/files/archive';
-import { readLocalFile } from '../../host/files/local-file';
 import { failureCause } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { links, trialSetting } from '../../setup/steps/activation';
+import { accessAt } from '../../setup/steps/database';
 import { databaseClients } from '../../site/facts/database';
 import { readOwnTable } from '../../site/facts/site-table';
 import { stopServices } from '../../site/local-services';
 import { type SetupContext, type Step, StepPlan } from '../../steps/step';
-import { cfglocFile, parseConnection } from '../../xcat/cfgloc';
 import { parseTable, xcat } from '../../xcat/client';
 import { type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 import type { TableReader } from '../../xcat/references/corrections';
@@ -82,9 +81,9 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
     }
     progress(`making ${database} listen on ${address.ip}`);
     const clients = (await databaseClients(deadline)).flatMap(({ addresses }) => addresses);
-    const { password } = parseConnection(readLocalFile(cfglocFile) ?? '');
-    await provision.open({ address: address.ip, clients, password }, server, deadline);
-    await provision.admit({ address: address.ip, clients, password }, deadline);
+    const wanted = accessAt(address.ip, clients);
+    await provision.open(wanted, server, deadline);
+    await provision.admit(wanted, deadline);
   },
 };
 

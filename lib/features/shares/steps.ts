@@ -21,7 +21,7 @@ import {
   killOrphanCopies,
   makeParents,
   moveTree,
-  preCopy,
+  preCopyIn,
   removeIncoming,
 } from '../../steps/copy';
 import { localSize, outageText, sizeText, spaceProblem } from '../../steps/space';
@@ -112,10 +112,7 @@ export const shares: Step<SharesMemo> = {
     if (!manifest) return;
     if (work.memo) await finish(work.memo, work);
     const local = notAttached(shareAttachments(directory, context.newShares));
-    await preCopy(
-      local.map(({ path }) => incomingCopy(path, directory, node)),
-      work,
-    );
+    await preCopyIn(local, work);
     const paths = local.map(({ path }) => path);
     await requireNoWriters(() => unpausedWriters(paths, context), patienceMs.afterCopy, work);
     const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await servicesToPause(context, local)) };

@@ -4,10 +4,8 @@ import { remedyText } from '../../cluster/remedy';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredShares } from '../../cluster/state/retired';
 import { localUnits } from '../../host/programs/local-units';
-import { reloadUnits } from '../../host/programs/owned-units';
-import { untieSocket } from '../../host/programs/tied-sockets';
 import { serviceName, unitName } from '../../host/programs/unit-files';
-import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
+import type { Symlink } from '../../host/programs/unit-links';
 import { enableAtBoot } from '../../host/programs/units';
 import { writersOf } from '../../host/programs/writers';
 import { Deadline } from '../../ocf/deadline';
@@ -19,7 +17,7 @@ import { currentAttachments } from '../../xcat/attached';
 import type { Retirable, Retirement } from '../feature';
 import { readUnit } from './options';
 import { unitResources } from './resources';
-import { pastChanges, startUnits, type UnitsMemo, wasSocketActivated } from './steps';
+import { pastChanges, restoreStarters, startUnits, type UnitsMemo, wasSocketActivated } from './steps';
 
 const limitMs = 60_000;
 
@@ -72,9 +70,7 @@ export const units: Step<never, Retirement> = {
     const { request, journal } = context;
     const kept = runningUnits(context);
     const { links, ties } = changesOf(kept, journal);
-    for (const tie of changesOf(request.units, journal).ties) untieSocket(tie);
-    restoreLinks(links);
-    await reloadUnits(Deadline.in(limitMs));
+    await restoreStarters(changesOf(request.units, journal).ties, links);
     const atBoot = kept.filter((name) => !wasSocketActivated(name, journal));
     await enableAtBoot(atBoot, Deadline.in(limitMs));
     // A socket cannot start after its service.

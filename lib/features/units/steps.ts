@@ -95,14 +95,19 @@ export const units: Step<UnitsMemo> = {
   },
 
   async undo({ memo, warn }) {
-    for (const tie of memo.ties ?? []) untieSocket(tie);
-    restoreLinks(memo.links ?? []);
-    await reloadUnits(Deadline.in(lookMs));
+    await restoreStarters(memo.ties ?? [], memo.links ?? []);
     await enableAtBoot(memo.enabled, Deadline.in(lookMs));
     const stopped = memo.running.filter((unit) => !memo.stoppedForCopy?.includes(unit));
     await startUnits(stopped, warn);
   },
 };
+
+/** Unties these sockets from their services, and puts back these links. */
+export async function restoreStarters(ties: readonly SocketTie[], links: readonly Symlink[]): Promise<void> {
+  for (const tie of ties) untieSocket(tie);
+  restoreLinks(links);
+  await reloadUnits(Deadline.in(lookMs));
+}
 
 /** What can start the site's units, and which of them and their sockets run now, in start order. */
 async function survey(context: Pick<SetupContext, 'units'>): Promise<{ starters: Starters[]; running: string[] }> {
@@ -188,9 +193,7 @@ export const restoreUnitLinks: RemovalStep = {
 
   async run({ context, warn }) {
     const { links, ties, running } = pastChanges(context.journal);
-    for (const tie of ties) untieSocket(tie);
-    if (!isSuperseded(context)) restoreLinks(links);
-    await reloadUnits(Deadline.in(lookMs));
+    await restoreStarters(ties, isSuperseded(context) ? [] : links);
     if (isSuperseded(context)) return;
     // A socket cannot start after its service.
     const sockets = ties.map(({ socket }) => socket).filter((one) => context.takesData || running.includes(one));

@@ -40,7 +40,7 @@ import {
 import { isActiveHere, type SetupContext, type Step, type StepIo, StepPlan } from '../../steps/step';
 import { virtualAddressesHere } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';
-import { cfglocFile, parseCfgloc, parseConnection, withHost } from '../../xcat/cfgloc';
+import { cfglocFile, parseCfgloc, withHost } from '../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
 import type { DatabaseEngine } from '../../xcat/layout';
@@ -48,7 +48,7 @@ import type { NodeRecord } from '../../xcat/records/node-record';
 import { formerReplacements } from '../../xcat/references/addressing';
 import { putNodeRecord } from '../node-records';
 import { attributes } from './attributes';
-import { putCfgloc } from './database';
+import { accessAt, putCfgloc } from './database';
 import { policy } from './policy';
 import { register } from './register';
 
@@ -128,8 +128,7 @@ const newAddress: Step<Change> = {
       });
       await setMainAddress(from, { ip: to.ip, prefix }, true);
       await awaitActive(node);
-      const { password } = parseConnection(readLocalFile(cfglocFile) ?? '');
-      await provisionFor(database)?.addAddress({ address: to.ip, clients: [], password }, Deadline.in(limitMs));
+      await provisionFor(database)?.addAddress(accessAt(to.ip), Deadline.in(limitMs));
     }
     await readdressServices(change, warn);
   },
@@ -248,10 +247,9 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
   async undo({ memo: { records, ...change }, progress }) {
     const { from, to, prefix, node, directory, database } = change;
     if (attachedSet() && from.ip !== to.ip) {
-      const { password } = parseConnection(readLocalFile(cfglocFile) ?? '');
       // The database may be down; then its old address has not been dropped either.
       await provisionFor(database)
-        ?.addAddress({ address: from.ip, clients: [], password }, Deadline.in(limitMs))
+        ?.addAddress(accessAt(from.ip), Deadline.in(limitMs))
         .catch(() => {});
     }
     for (const record of records) await putNodeRecord(directory, record.node, record);

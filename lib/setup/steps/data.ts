@@ -47,7 +47,7 @@ import {
   mountsPlan,
   moveTree,
   operands,
-  preCopy,
+  preCopyIn,
   removeEmptyParents,
   removeIncoming,
   removeRecord,
@@ -120,7 +120,7 @@ export const preCopyData: Step<PreCopyMemo> = {
       if (!(error instanceof Failure && error.id === 'unit-start')) throw error;
     });
     await work.context.hold.take();
-    await preCopyAll(work);
+    await preCopyIn(work.context.attachments, work);
     await requireNoWriters(writersIn(work.context), patienceMs.afterCopy, work);
   },
 
@@ -204,7 +204,7 @@ export const data: Step<DataMemo> = {
     const origin = await originOf(work);
     const site = await ownSite();
     const merged = await mergedPaths(context);
-    if (memo.moved.length === 0) await preCopyAll(work);
+    if (memo.moved.length === 0) await preCopyIn(attachments, work);
     await requireNoWriters(writersIn(context), patienceMs.serving, work);
     await hold.require();
     await stopWriters(site, work);
@@ -284,14 +284,6 @@ async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: 
   const incoming = incomingDirectory(directory, node);
   if (isOnDrbd || !(await existsOnStorage(directory, incoming))) return;
   warn(`the copied data is kept in ${incoming} for the next attempt; remove it if you do not plan one`);
-}
-
-function preCopyAll(work: StepRun<PreCopyMemo>): Promise<void> {
-  const { directory, node, attachments } = work.context;
-  return preCopy(
-    attachments.map(({ path }) => incomingCopy(path, directory, node)),
-    work,
-  );
 }
 
 /** Stops all that writes to the copied paths. The network services go on answering if they only read there, except in a restore. */

@@ -66,7 +66,8 @@ export const database: Step<DatabaseMemo> = {
     if (context.database === 'sqlite') return StepPlan.done('/etc/xcat/*.sqlite');
     const { ip } = context.address;
     const { added, warnings } = await listenerChanges(context);
-    const isReached = locationNow().host === ip && added.length + (await withoutAccess(context, clients)).length === 0;
+    const isReached =
+      locationNow().host === ip && added.length + (await withoutAccess(context.database, clients)).length === 0;
     if (isReached) return { ...StepPlan.done(`${cfglocFile} has host=${ip}`), warnings };
     const listeners = [...new Set([ip, ...added])].join(', ');
     const plan = StepPlan.todo(
@@ -127,8 +128,7 @@ async function listenOnVip(
 ): Promise<string> {
   const provision = provisionOf(context);
   const cfgloc = readLocalFile(cfglocFile) ?? '';
-  const clients = await clientAddresses();
-  const wanted = { ...wantedOf(context, clients), password: parseConnection(cfgloc).password };
+  const wanted = accessAt(context.address.ip, await clientAddresses());
   await stopXcatd();
   await note({ ...known, hosts: known.hosts ?? (await provision.hosts(deadline)) });
   progress(`making ${context.database} listen on ${wanted.address}`);
@@ -169,11 +169,8 @@ export async function useLocalhost(
 }
 
 /** Returns the `clients` that have no access to this node's server, or all of them if the query fails. */
-function withoutAccess(
-  context: Pick<SetupContext, 'database'>,
-  clients: readonly string[],
-): Promise<readonly string[]> {
-  return provisionOf(context)
+function withoutAccess(database: DatabaseEngine, clients: readonly string[]): Promise<readonly string[]> {
+  return provisionOf({ database })
     .withoutAccess(clients, Deadline.in(lookMs))
     .catch(() => clients);
 }
@@ -195,7 +192,7 @@ async function listenerChanges(context: SetupContext): Promise<{ added: string[]
 /** On the running management node: provides for service nodes and virtual addresses that were added since the set-up. */
 async function checkAccess(context: SetupContext): Promise<StepPlan> {
   if (context.database === 'sqlite' || !isActiveHere(context)) return StepPlan.unneeded('they are in the shared data');
-  const missing = await withoutAccess(context, await clientAddresses());
+  const missing = await withoutAccess(context.database, await clientAddresses());
   const { added, warnings } = await listenerChanges(context);
   const plan = missing.length > 0 ? [`grant xCAT access to ${context.database} from ${missing.join(', ')}`] : [];
   if (added.length > 0) {
@@ -217,10 +214,13 @@ async function extendAccess(context: SetupContext): Promise<void> {
 /** Grants database access to all clients that lack it. This is not rolled back if the run fails later. */
 export async function admitClients(engine: DatabaseEngine, address: string): Promise<void> {
   if (engine === 'sqlite') return;
-  const { password } = parseConnection(readLocalFile(cfglocFile) ?? '');
-  const clients = await withoutAccess({ database: engine }, await clientAddresses());
-  if (clients.length > 0)
-    await provisionOf({ database: engine }).admit({ address, clients, password }, Deadline.in(lookMs));
+  const clients = await withoutAccess(engine, await clientAddresses());
+  if (clients.length > 0) await provisionFor(engine).admit(accessAt(address, clients), Deadline.in(lookMs));
+}
+
+/** The access of xCAT's existing account, whose password is in cfgloc. */
+export function accessAt(address: string, clients: readonly string[] = []): WantedDatabase {
+  return { address, clients, password: parseConnection(readLocalFile(cfglocFile) ?? '').password };
 }
 
 function locationNow(): DatabaseLocation {
