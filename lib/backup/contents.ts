@@ -77,11 +77,8 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
   await saveZones(dns, saving);
   const changes = [await save('shares.tar', shares, saving)];
   if (withInstall) changes.push(await save('install.tar', install, saving));
-  const siteFiles = await saveSiteFiles(
-    await readTables(saving),
-    { shared: [...manifest.paths, ...services], install },
-    saving,
-  );
+  const layout = { shared: [...manifest.paths, ...services], install };
+  const siteFiles = await saveSiteFiles(await readTables(saving), layout, saving);
   for (const change of changes) if (change !== undefined) say(`saved while it was being written: ${change}`);
   return {
     trees: {
@@ -134,12 +131,9 @@ async function saveDatabase(saving: BackupJob): Promise<void> {
     return;
   }
   const top = join(target, 'tables');
-  ensureDirSync(top + configurationDirectory);
-  const { copied, restless } = await snapshotTables(
-    directory + configurationDirectory,
-    top + configurationDirectory,
-    stop,
-  );
+  const snapshot = top + configurationDirectory;
+  ensureDirSync(snapshot);
+  const { copied, restless } = await snapshotTables(directory + configurationDirectory, snapshot, stop);
   if (restless.length > 0)
     warn(`${restless.join(', ')} kept changing, and may be a moment older than the other tables`);
   const paths = copied.map((name) => join(configurationDirectory, name));

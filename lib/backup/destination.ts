@@ -86,9 +86,8 @@ export function deleteOldBackups(newest: string, keep: number): void {
   const kindOf = ({ set, trees }: BackupIndex) => `${set} ${trees['install.tar'] !== undefined}`;
   const own = readIndex(newest);
   const isLike = (path: string) => path !== newest && attempt(() => kindOf(readIndex(path))) === kindOf(own);
-  for (const path of backupsIn(dirname(newest))
-    .filter(isLike)
-    .slice(keep - 1)) {
+  const older = backupsIn(dirname(newest)).filter(isLike);
+  for (const path of older.slice(keep - 1)) {
     // Rename it first, so that a partly deleted backup never has a valid name.
     const aside = join(dirname(path), `${partialPrefix(own.set)}${basename(path)}`);
     renameSync(path, aside);

@@ -94,7 +94,7 @@ async function saveLocal(
   progress('writing local.tar');
   const pruned = [...selection.reproducible.map(({ path }) => path), ...shared, ...foreign, destination];
   const entries = new Set([
-    ...paths.flatMap((path) => parentsOf(path).reverse()),
+    ...paths.flatMap(parentsOf),
     ...(await findPaths(selection.local, { pruned }, stop)),
     ...(await findPaths(exceptions, { pruned: foreign }, stop)),
   ]);

@@ -388,13 +388,10 @@ async function checkAgreement(
   const { directory, ip, restore } = options;
   if (!restore)
     problems.add(dataSetProblem(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
+  const compared = options.former ? records.map((one) => ({ ...one, ip, hostname: resolved.hostname })) : records;
   problems.add(
     hostnameProblem(resolved.hostname, ip, cluster.clusterNodes, hosts),
-    ...disagreements(
-      resolved,
-      address.prefix,
-      options.former ? records.map((one) => ({ ...one, ip, hostname: resolved.hostname })) : records,
-    ),
+    ...disagreements(resolved, address.prefix, compared),
     nodesProblem(cluster.node, resolved.nodes, living),
   );
 }
@@ -494,14 +491,8 @@ async function examineCluster({ site, options, deadline }: Survey) {
   if (!parameters)
     refuseProblems(...safety, ...conflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));
   if (options.after !== undefined) resolveStorage(options.after, cib, parameters ? undefined : options.directory);
-  refuseProblems(
-    nodeNamesProblem(
-      options,
-      fences.map(({ node }) => node),
-      cluster,
-    ),
-    unsafeRepairProblem(cib, groupNode(cluster)),
-  );
+  const fenced = fences.map(({ node }) => node);
+  refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, groupNode(cluster)));
   return {
     cluster,
     unlisted,

@@ -306,7 +306,7 @@ export function copyProgress(piece: string): string | undefined {
 
 /** Creates the parent directories of `path` below `directory`, with the modes of the local ones. */
 export async function makeParents(path: string, directory: string): Promise<void> {
-  for (const parent of parentsOf(path).reverse()) {
+  for (const parent of parentsOf(path)) {
     const mode = (statSync(parent, { throwIfNoEntry: false })?.mode ?? 0o755) & 0o7777;
     await runOk('mkdir', ['-p', '-m', mode.toString(8), join(directory, parent)], { timeoutMs: smallMs });
   }
@@ -314,7 +314,8 @@ export async function makeParents(path: string, directory: string): Promise<void
 
 /** Removes the parent directories of `path` below `directory`, if they are empty. */
 export async function removeEmptyParents(path: string, directory: string): Promise<void> {
-  for (const parent of parentsOf(path)) await run('rmdir', [join(directory, parent)], { timeoutMs: smallMs });
+  for (const parent of parentsOf(path).toReversed())
+    await run('rmdir', [join(directory, parent)], { timeoutMs: smallMs });
 }
 
 /** Removes a staging directory after its copies have been moved into place. */
@@ -326,10 +327,10 @@ export async function removeIncoming(paths: readonly string[], place: string): P
   for (const empty of [place, dirname(place)]) await run('rmdir', [empty], { timeoutMs: smallMs });
 }
 
-/** The directories above a path, the nearest first, without the root: /root for /root/.xcat. */
+/** The directories above a path, the outermost first, without the root: /root for /root/.xcat. */
 export function parentsOf(path: string): string[] {
   const parents: string[] = [];
-  for (let parent = dirname(path); parent !== '/'; parent = dirname(parent)) parents.push(parent);
+  for (let parent = dirname(path); parent !== '/'; parent = dirname(parent)) parents.unshift(parent);
   return parents;
 }
 

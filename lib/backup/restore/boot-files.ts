@@ -42,18 +42,16 @@ export async function renewBootFiles(
     // Another release of xCAT has files there that the backup lacks.
     ...(backup?.versions.xcatVersion === xcatVersion ? [] : [tftpDirectory, `${installDirectory}/postscripts`]),
   ].map((one) => directory + one);
-  await remove(
-    trees.filter((tree) => copied.includes(tree)).flatMap((tree) => entriesExcept(directory + tree, spared)),
-  );
-  if (isBelow(tftpDirectory, copied) && existsSync(directory + tftpDirectory)) {
-    const places = bootFilePaths({ site: [{ key: 'tftpdir', value: directory + tftpDirectory }] }, [
-      directory + tftpDirectory,
-    ]);
+  const renewed = trees.filter((tree) => copied.includes(tree));
+  await remove(renewed.flatMap((tree) => entriesExcept(directory + tree, spared)));
+  const tftpCopy = directory + tftpDirectory;
+  if (isBelow(tftpDirectory, copied) && existsSync(tftpCopy)) {
+    const places = bootFilePaths({ site: [{ key: 'tftpdir', value: tftpCopy }] }, [tftpCopy]);
     // nodeset's scripts for UEFI lack the state, but name the installer's file in /install/autoinst.
     await remove(await filesMatching([installState, '/autoinst/'], places));
   }
   if (backup?.files.includes('boot.tar')) await unpack(join(path, 'boot.tar'), directory, 'numbers', stop, kept);
-  const warning = await reinstallWarning(directory + tftpDirectory);
+  const warning = await reinstallWarning(tftpCopy);
   if (warning) warn(warning);
 }
 

@@ -21,15 +21,11 @@ export function gapWarnings({ path, backup, kept }: Restore, copied: readonly st
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const taken = (what: string, paths: readonly string[]) =>
     paths.length === 0 ? [] : [`${what}not in the backup, and taken from the disk of ${node}: ${paths.join(', ')}`];
+  const absent = copied.filter((one) => !trees.includes(one));
+  const incomplete = copied.filter((one) => trees.includes(one));
   return [
-    ...taken(
-      '',
-      copied.filter((one) => !trees.includes(one)),
-    ),
-    ...taken(
-      'media and generated images are ',
-      copied.filter((one) => trees.includes(one)),
-    ),
+    ...taken('', absent),
+    ...taken('media and generated images are ', incomplete),
     ...leftOutTexts(leftOut).map((text) => `the backup has left out ${text}`),
     ...kept.map((one) =>
       trees.includes(one)

@@ -35,10 +35,9 @@ export async function changesFor(staging: string, { fixed, skipped }: ProtectedP
     if (!own) changes.created.push(path);
     else if (saved.isDirectory() && (own.isDirectory() || isTrustedLink(path, own, skipped)))
       for (const name of readdirSync(staging + path)) await compare(join(path, name));
-    else if (!(await isSame(staging + path, saved, path, own)))
-      (own.isDirectory() || saved.isDirectory() || isBelow(path, fixed) ? changes.refused : changes.replaced).push(
-        path,
-      );
+    else if (await isSame(staging + path, saved, path, own)) return;
+    else if (own.isDirectory() || saved.isDirectory() || isBelow(path, fixed)) changes.refused.push(path);
+    else changes.replaced.push(path);
   };
   for (const name of readdirSync(staging)) await compare(`/${name}`);
   return changes;

@@ -159,6 +159,8 @@ export async function resolveDrbd(
   const isAttached = state !== undefined && state.disk !== 'Diskless';
   const content = isAttached ? undefined : await examineDisk(given, disk, record.set, memo?.blankDisk);
   const isBlank = content?.isBlank ?? false;
+  const nodes = options.nodes ?? (stored ? nodesOf(record) : cluster.clusterNodes);
+  const ownAddresses = held.map(({ ip }) => ip);
   refuse(
     isAttached && !isConfigured ? otherDiskProblem(given, own) : content?.problem,
     isBlank ? sizeProblem(given, disk, stored) : undefined,
@@ -168,12 +170,7 @@ export async function resolveDrbd(
     conflictProblem(given, disk, record, others),
     state ? undefined : inUseProblem(record),
     kernelNameProblem(currentHostname(), node),
-    hostsProblem(
-      record.hosts,
-      options.nodes ?? (stored ? nodesOf(record) : cluster.clusterNodes),
-      node,
-      held.map(({ ip }) => ip),
-    ),
+    hostsProblem(record.hosts, nodes, node, ownAddresses),
     ...(stored ? disagreements(options, record) : [offlineProblem(record, cluster)]),
     isRegistered
       ? directoryProblem(options.directory, cluster)

@@ -196,11 +196,8 @@ async function recordWarnings({ addresses }: Retirement, site: SiteTable): Promi
   const configuration = namedConfiguration(site);
   if (!configuration) return [];
   const own = addresses.flatMap(({ ip, hostname }) => [ip, ...(hostname ? [labelOf(hostname)] : [])]);
-  const { records } = await recordsNamingHosts(
-    configuration,
-    new Map(own.map((word) => [word, ''])),
-    Deadline.in(limitMs),
-  );
+  const hosts = new Map(own.map((word) => [word, '']));
+  const { records } = await recordsNamingHosts(configuration, hosts, Deadline.in(limitMs));
   return records.length > 0 ? [`change or delete these DNS records of your own: ${sampleText(records)}`] : [];
 }
 

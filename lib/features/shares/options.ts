@@ -10,12 +10,10 @@ export const sharesFeature: Feature = {
   optionProblems({ directory = '', shares = [], database }) {
     // Without the shared directory, which is required, overlaps cannot be judged.
     const paths = directory === '' ? [] : [...new Set(shares.map(trimSlash))];
-    return paths.flatMap((path, at) =>
-      shareOptionProblem(
-        path,
-        sharePathProblem(path, { directory, database: engineOf(database), shares: paths.slice(0, at) }),
-      ),
-    );
+    return paths.flatMap((path, at) => {
+      const places = { directory, database: engineOf(database), shares: paths.slice(0, at) };
+      return shareOptionProblem(path, sharePathProblem(path, places));
+    });
   },
   notRestored: ({ shares }, { attachments, directory }) =>
     shares

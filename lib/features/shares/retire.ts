@@ -104,11 +104,8 @@ export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement>
     const copies = stagedCopies(await sourcesOf(work.context));
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
-    await requireNoWriters(
-      () => unpausedWriters(work.context.paths, servicesOf(work.context)),
-      patienceMs.afterCopy,
-      work,
-    );
+    const writers = () => unpausedWriters(work.context.paths, servicesOf(work.context));
+    await requireNoWriters(writers, patienceMs.afterCopy, work);
   },
 
   async undo({ memo: { staged } }) {

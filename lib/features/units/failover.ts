@@ -17,10 +17,8 @@ export async function unitsToChange(
   units: readonly SiteUnit[],
   deadline: Deadline,
 ): Promise<SiteUnit[]> {
-  const local = await localUnits(
-    units.map(({ name }) => name),
-    deadline,
-  );
+  const names = units.map(({ name }) => name);
+  const local = await localUnits(names, deadline);
   if (action === 'start') return units.filter((_unit, at) => !local[at]?.running);
   return units.filter((_unit, at) => local[at]?.installed || local[at]?.running).toReversed();
 }

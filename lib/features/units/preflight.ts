@@ -44,10 +44,8 @@ async function givenUnits(
   deadline: Deadline,
 ): Promise<{ units: SiteUnit[]; problems: string[] }> {
   const given = texts.map(readUnit);
-  const local = await localUnits(
-    given.map(({ name }) => name),
-    deadline,
-  );
+  const names = given.map(({ name }) => name);
+  const local = await localUnits(names, deadline);
   const problems = local.flatMap(({ name, realName, installed }) => {
     if (known.some((unit) => unit.name === realName)) return [];
     const absent = installed ? undefined : 'is not installed on this node, or is masked';
@@ -58,9 +56,7 @@ async function givenUnits(
 
 /** Those values of --unit whose service is installed on this node. */
 export async function installedAmong(texts: readonly string[], deadline: Deadline): Promise<string[]> {
-  const local = await localUnits(
-    texts.map((text) => readUnit(text).name),
-    deadline,
-  );
+  const names = texts.map((text) => readUnit(text).name);
+  const local = await localUnits(names, deadline);
   return texts.filter((_text, at) => local[at]?.installed);
 }

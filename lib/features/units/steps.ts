@@ -73,10 +73,8 @@ export const units: Step<UnitsMemo> = {
     const { starters, running } = await survey(context);
     const toStop = isActiveHere(context) ? [] : running;
     const links = starters.flatMap((one) => one.links);
-    const ties = union(
-      memo?.ties,
-      starters.flatMap(tiesOf).filter((tie) => !isTied(tie)),
-    );
+    const untied = starters.flatMap(tiesOf).filter((tie) => !isTied(tie));
+    const ties = union(memo?.ties, untied);
     await note({
       enabled: union(memo?.enabled, starters.flatMap(({ enabled }) => enabled).map(serviceName)),
       running: union(memo?.running, [...stoppedForCopy(context), ...toStop]),

@@ -160,10 +160,8 @@ async function obstacleTo(context: SetupContext): Promise<string | undefined> {
     if (registeredExtraVips(await queryCib()).some(({ ip }) => ip === to.ip))
       return `${to.ip} is a further virtual address: first run xcatha-setup retire --extra-vip ${to.ip}`;
     const ofNodes = [...held, ...context.records.flatMap(({ addresses = [] }) => addresses)].map(({ ip }) => ip);
-    if (
-      [...ofNodes, ...context.clusterAddresses].includes(to.ip) ||
-      (await otherHostAnswering(to.ip, address.nic, deadline))
-    )
+    const isKnown = [...ofNodes, ...context.clusterAddresses].includes(to.ip);
+    if (isKnown || (await otherHostAnswering(to.ip, address.nic, deadline)))
       return `${to.ip} is in use: choose another --vip`;
     const owner = (await readTable('hosts', deadline)).find(({ ip }) => ip === to.ip)?.node;
     if (owner !== undefined && owner !== to.hostname)
@@ -300,14 +298,9 @@ async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<voi
   };
   const updateSsh = async () => {
     const keys = Object.keys(installedSshFiles()).length > 0 ? await savedHostKeys(roleState) : undefined;
-    if (keys)
-      await installSsh(
-        sshFiles(
-          keys,
-          virtualAddressesHere().map(({ ip }) => ip),
-        ),
-        deadline,
-      );
+    if (!keys) return;
+    const addresses = virtualAddressesHere().map(({ ip }) => ip);
+    await installSsh(sshFiles(keys, addresses), deadline);
   };
   // The other node gets the file when it becomes active.
   const updateConserver = async () => {

@@ -64,11 +64,9 @@ export const preCopyBack: RemovalStep = {
     const shortage = await localSpaceProblem(attachments);
     if (shortage) throw new Error(shortage);
     const switched = await switchedBy(context);
+    const attached = attachments.filter((one) => attachmentState(one) === 'attached');
     // An earlier listing would have everything merged that this node has written since, as while it was passive.
-    dropListings(
-      attachments.filter((one) => attachmentState(one) === 'attached'),
-      work,
-    );
+    dropListings(attached, work);
     for (const one of switched.attachments)
       if (isMerged(one.path, context) && !isListed(one.path)) await listLocal(one);
     await requireNoWriters(writersIn(switched), patienceMs.afterCopy, work);
@@ -138,11 +136,9 @@ export const copyBack: RemovalStep = {
     let copied = await writeCopyProgress({ ...known, claim });
     const attached = attachments.find((attachment) => attachmentState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
+    const uncollected = attachments.filter(({ path }) => uncollectedFiles(path) !== undefined);
     // With a stopped group there was no pre-copy to drop what the set-up has left.
-    dropListings(
-      attachments.filter(({ path }) => uncollectedFiles(path) !== undefined),
-      work,
-    );
+    dropListings(uncollected, work);
     // No node will take this data over again, so the reserved space is not needed.
     await removeRecord(reserveDirectory(directory));
     for (const { path, source } of attachments) {

@@ -151,25 +151,20 @@ export const data: Step<DataMemo> = {
       return StepPlan.done(`data set ${manifest.set}${joined && `, joined by ${joined}`}`);
     }
     if (journal.isDone('data')) return checkCopy(context);
+    // The step "shares" has other advice for its paths.
+    const places = switchedPlaces(context).filter((path) => !context.shares.includes(path));
     const found = [
       unusableProblem(context),
       ...attachments.map((attachment) => attachProblem(attachment, context.attach)),
       ownerProblem(context),
       await foreignDataProblem(context),
-      // The step "shares" has other advice for its paths.
-      ...(await writerProblems(
-        switchedPlaces(context).filter((path) => !context.shares.includes(path)),
-        context,
-      )),
+      ...(await writerProblems(places, context)),
     ];
     const problems = found.filter((problem) => problem !== undefined);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const flags = [...rsyncFlagsFor(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
-    const writing = writingServices(
-      attachments.map(({ path }) => path),
-      await ownSite(),
-    ).flatMap(unitsOf);
+    const writing = writingServices(pathsOf(context), await ownSite()).flatMap(unitsOf);
     return StepPlan.todo(
       `use the xCAT data of ${node}: ${inventoryText(context.inventory)}`,
       'stop xcatd, its database and the consoles for the last pass',
@@ -209,11 +204,9 @@ export const data: Step<DataMemo> = {
     await hold.require();
     await stopWriters(site, work);
     await finishAll(work, memo, merged).finally(() => resumeLoggers(Deadline.in(smallMs)));
+    const configurationFiles = siteConfigurations(site).flatMap(({ files }) => [...files.keys()].map(resolveLinks));
     // The step "service-data" rewrites these.
-    ignoreInCopies(
-      attachments,
-      siteConfigurations(site).flatMap(({ files }) => [...files.keys()].map(resolveLinks)),
-    );
+    ignoreInCopies(attachments, configurationFiles);
     const moved: string[] = [...memo.moved];
     for (const { path, source } of attachments) {
       await hold.require();
@@ -223,8 +216,7 @@ export const data: Step<DataMemo> = {
       await makeParents(path, directory);
       await moveTree(join(incoming, path), source);
     }
-    const paths = attachments.map((attachment) => attachment.path);
-    await removeIncoming(paths, incoming);
+    await removeIncoming(pathsOf(context), incoming);
     await originFile(directory).write(origin, Deadline.in(smallMs));
     await flushStorage(directory);
     await hold.require();
@@ -276,6 +268,10 @@ function testServer<Memo extends PreCopyMemo>({ context, note, progress }: StepR
   });
 }
 
+function pathsOf({ attachments }: SetupContext): string[] {
+  return attachments.map(({ path }) => path);
+}
+
 function movedPaths({ journal }: SetupContext): readonly string[] {
   return (journal.entry('data')?.memo as DataMemo | undefined)?.moved ?? [];
 }
@@ -288,10 +284,7 @@ async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: 
 
 /** Stops all that writes to the copied paths. The network services go on answering if they only read there, except in a restore. */
 async function stopWriters(site: SiteTable, { context, progress, warn }: StepRun<DataMemo>): Promise<void> {
-  const writing = writingServices(
-    context.attachments.map(({ path }) => path),
-    site,
-  );
+  const writing = writingServices(pathsOf(context), site);
   const kept = context.options.restore ? [] : networkServices().filter((name) => !writing.includes(name));
   const replacesTftp = runsTftp() && kept.includes('tftp');
   await stopUnits(await runningSiteUnits(context), progress);
@@ -382,15 +375,11 @@ async function foreignDataProblem(context: SetupContext): Promise<string | undef
     taken.push(source);
     if (attachmentState(attachment) === 'attached') live.push(attachment);
   }
-  const isFormer =
-    (await copiedBackFile(directory)
-      .read(Deadline.in(smallMs))
-      .catch(() => undefined)) !== undefined;
+  const copiedBack = copiedBackFile(directory).read(Deadline.in(smallMs));
+  const isFormer = (await copiedBack.catch(() => undefined)) !== undefined;
   // The former set's DNS and DHCP directories would hide this node's current ones.
-  if (isFormer)
-    taken.push(
-      ...(await sharedServiceDirectories(directory, Deadline.in(smallMs))).map((path) => `${directory}${path}`),
-    );
+  const ofServices = isFormer ? await sharedServiceDirectories(directory, Deadline.in(smallMs)) : [];
+  taken.push(...ofServices.map((path) => `${directory}${path}`));
   if (taken.length === 0) return undefined;
   if (live.length > 0) {
     const leads = live.map(({ path, source }) => `${path} points to ${source}`).join(', ');

@@ -151,20 +151,15 @@ export async function useLocalhost(
   if (text === undefined || provision === undefined || parseCfgloc(text).host !== ip) return;
   progress(`granting xCAT access to ${database} at localhost`);
   const deadline = Deadline.in(limitMs / 3);
-  const { password } = parseConnection(text);
   // Service nodes keep their access.
   const nodes = (await databaseClients(deadline)).filter(({ kind }) => kind === 'node');
-  const wanted = { address: ip, clients: nodes.flatMap(({ addresses }) => addresses), password };
+  const clients = nodes.flatMap(({ addresses }) => addresses);
+  const wanted = { ...accessAt(ip, clients), virtual: virtual.map((one) => one.ip) };
   const moved = journal.pastMemo<DatabaseMemo>('database');
   const hosts = moved?.created ? [] : moved?.hosts;
   // An upgrade may have given the server another unit since.
   const { unit } = await provision.before(deadline);
-  await provision.localize(
-    { ...wanted, virtual: virtual.map((one) => one.ip) },
-    { ...moved?.server, unit },
-    hosts,
-    deadline,
-  );
+  await provision.localize(wanted, { ...moved?.server, unit }, hosts, deadline);
   await putCfgloc(withHost(text, 'localhost'));
 }
 

@@ -63,10 +63,8 @@ export async function mergeBack(directory: string, paths: readonly string[], war
 
 /** The paths whose switch has not ended. */
 export function listedAttachments(directory: string): Attachment[] {
-  return attachmentsOf(
-    directory,
-    listedSides().filter((side) => isListed(side) && !isBelow(side, [directory])),
-  );
+  const local = listedSides().filter((side) => isListed(side) && !isBelow(side, [directory]));
+  return attachmentsOf(directory, local);
 }
 
 /** Copies what was written while the paths were detached. The node is set up by now, so a failure is only a warning. */

@@ -187,12 +187,8 @@ async function copyAll(
 }
 
 async function copyDirectories(places: readonly Attachment[], deadline: Deadline, work: StepRun<Memo>): Promise<void> {
-  const {
-    context: { directory },
-    memo,
-    note,
-    progress,
-  } = work;
+  const { context, memo, note, progress } = work;
+  const { directory } = context;
   if (memo) await removeCopies(memo);
   // Move existing directories aside, so that an undo deletes only this step's copies.
   for (const { source } of places)

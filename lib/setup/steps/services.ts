@@ -285,10 +285,8 @@ export const keepServicesRunning: RemovalStep = {
     // In reverse, so that a slow makehosts cannot use up the time of the others.
     for (const { what, makePermanent } of [...roleFiles].reverse())
       if (makePermanent) for (const line of (await tryOrWarn(what, makePermanent(roleState, log))) ?? []) say(line);
-    await tryOrWarn(
-      'NFS exports',
-      makeExportsPermanent(placesOf(context), roleState).then(restoreExports).then(applyExports),
-    );
+    const exported = makeExportsPermanent(placesOf(context), roleState).then(restoreExports).then(applyExports);
+    await tryOrWarn('NFS exports', exported);
     const site = await readSite(deadline);
     const told = savedProgress(context.set)?.services;
     const asked = { names: (told ?? serviceNames).filter(isIndependent), areRequired: false };

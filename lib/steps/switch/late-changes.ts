@@ -98,12 +98,7 @@ function byName(entries: readonly Entry[]): Map<string, Entry> {
 /** What the target has in the place of an entry. `blocked`: a directory for a file, or the reverse. No link is followed. */
 function findIn(target: string, { name, isDirectory }: Entry): Stats | 'absent' | 'blocked' {
   const status = (place: string) => attempt(() => lstatSync(pathOf(target, place)), 'ENOENT');
-  if (
-    parentsOf(name)
-      .reverse()
-      .some((parent) => status(parent)?.isDirectory() === false)
-  )
-    return 'blocked';
+  if (parentsOf(name).some((parent) => status(parent)?.isDirectory() === false)) return 'blocked';
   const there = status(name);
   if (!there) return 'absent';
   return there.isDirectory() === isDirectory ? there : 'blocked';
