@@ -145,6 +145,16 @@ export function primitives(cib: Cib): XmlElement[] {
   return descendants(childOf(cib.configuration, 'resources'), 'primitive');
 }
 
+/** The Filesystem primitives that mount the directory or a parent of it. */
+export function filesystemResources(cib: Cib, directory: string): XmlElement[] {
+  return descendants(cib.configuration, 'primitive').filter((primitive) => {
+    if (primitive.attributes.type !== 'Filesystem') return false;
+    const point = nvpairsOf(primitive, 'instance_attributes').find((pair) => pair.attributes.name === 'directory');
+    const path = point?.attributes.value?.replace(/\/+$/, '');
+    return path !== undefined && `${directory}/`.startsWith(`${path}/`);
+  });
+}
+
 /** Whether a constraint that names a resource, or the group or clone that it is in, keeps it off a node. */
 export function isBannedFrom(cib: Cib, { attributes: { id }, parent }: XmlElement, node: string): boolean {
   if (id === undefined) return false;

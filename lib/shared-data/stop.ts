@@ -2,9 +2,7 @@ import { pauseLoggers, resumeLoggers } from '../host/programs/loggers';
 import { detach } from '../host/storage/attaching';
 import { type Attachment, attachmentState } from '../host/storage/attachment';
 import { adoptReplacement } from '../host/storage/copy-in';
-import { mountOf, readMounts } from '../host/storage/mounts';
 import { replacementAt } from '../host/storage/replacement';
-import { freeDisk } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
@@ -12,6 +10,7 @@ import type { Log } from '../ocf/log';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { type AttachedSet, attachedBy, rememberAttached } from '../xcat/attached';
 import type { DatabaseEngine } from '../xcat/layout';
+import { releaseDisk } from './disk';
 import { hasPendingWrites, notePendingWrites, reportRelease } from './flush-report';
 import { claimantFor, releaseOwnership, requireOwnership } from './owner';
 import { drawOnReserve } from './reserve';
@@ -79,15 +78,16 @@ export function requireDetached(attachments: readonly Attachment[]): void {
 
 /**
  * Leaves the storage to the next owner. A released record tells it that all is written. Where the record cannot be released, this node
- * reports that later. @throws Failure `path-busy` as freeDisk.
+ * reports that later. @throws Failure `path-busy` as releaseDisk.
  */
 export async function release(
   directory: string,
   database: DatabaseEngine,
   known: AttachedSet | undefined,
-  { node, deadline, log }: ActionContext,
+  context: ActionContext,
 ): Promise<void> {
-  if (known && isOnSameDisk(known)) await freeDisk(directory, deadline.reserving(4000), log.warning);
+  const { node, deadline, log } = context;
+  await releaseDisk(directory, known, context);
   // Outside of a cluster nobody waits for a report.
   const isInCluster = () => node !== undefined && pacemakerRuns();
   let hangs = false;
@@ -105,10 +105,4 @@ export async function release(
   }
   if (node === undefined || !isInCluster()) return;
   await notePendingWrites(directory, node, { device: known?.attachments[0]?.device, hangs }, log);
-}
-
-/** False once the storage is unmounted: the directory then lies on a local file system, which may be a partition such as /var. */
-function isOnSameDisk({ directory, attachments }: AttachedSet): boolean {
-  const now = mountOf(readMounts(), directory)?.device;
-  return attachments.some(({ device }) => device === now);
 }

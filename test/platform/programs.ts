@@ -56,7 +56,7 @@ const base: readonly Package[] = [
       fallocate: '--length',
       logger: '-t --prio-prefix',
       mount: `-o -t --bind --internal-only --make-private --make-rprivate --make-shared --no-canonicalize --no-mtab`,
-      nsenter: launcher('--mount --target'),
+      nsenter: launcher('--mount --root --target'),
       runuser: launcher('-u'),
       setpriv: launcher('--clear-groups --regid --reuid'),
       umount: '--internal-only --lazy --no-canonicalize --no-mtab --recursive',
@@ -91,7 +91,7 @@ const base: readonly Package[] = [
   {
     checkedIn: 'findutils 4.6.0',
     programs: {
-      find: `-H -L -exec -gid -ignore_readdir_race -lname -maxdepth -mindepth -name -newerct -newermt -o -path -print0 -printf -prune
+      find: `-H -L -empty -exec -gid -ignore_readdir_race -lname -maxdepth -mindepth -name -newerct -newermt -o -path -print0 -printf -prune
         -regex -regextype -type -uid`,
       xargs: launcher('--arg-file --max-lines --no-run-if-empty --null'),
     },

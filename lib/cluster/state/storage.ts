@@ -1,5 +1,13 @@
 import { Failure } from '../../ocf/failure';
-import { type Cib, descendants, findResource, isTrue, nvpairsOf, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import {
+  type Cib,
+  descendants,
+  filesystemResources,
+  findResource,
+  isTrue,
+  valuesOf,
+  type XmlElement,
+} from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
 import type { Situation } from './situation';
 
@@ -79,16 +87,6 @@ export function filesystemsOf(cib: Cib, directory: string): string[][] {
       ids.push(one.attributes.id ?? '');
     }
     return ids;
-  });
-}
-
-/** The Filesystem primitives that mount the directory or a parent of it. */
-export function filesystemResources(cib: Cib, directory: string): XmlElement[] {
-  return descendants(cib.configuration, 'primitive').filter((primitive) => {
-    if (primitive.attributes.type !== 'Filesystem') return false;
-    const point = nvpairsOf(primitive, 'instance_attributes').find((pair) => pair.attributes.name === 'directory');
-    const path = point?.attributes.value?.replace(/\/+$/, '');
-    return path !== undefined && `${directory}/`.startsWith(`${path}/`);
   });
 }
 

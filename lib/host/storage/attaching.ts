@@ -13,16 +13,18 @@ import type { Deadline } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { freeName, isBelow, isThere, linkTarget } from '../files/paths';
 import { processesUsing } from '../programs/processes';
-import { failureText, run } from '../programs/run';
+import { failureText } from '../programs/run';
 import { type AttachMode, type Attachment, asidePath, attachmentState, isBound, newerPath } from './attachment';
 import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, pathBehindLinks, readMounts } from './mounts';
-import { rememberStuckChild, stuckChild } from './stuck-child';
+import { noteChildStandstill, rememberStuckChild, stuckChild } from './stuck-child';
 import { isPseudo, mountsBelow, mountText, outermost, pseudoMountsBelow } from './submounts';
 import {
   endProcessesUsing,
   imageOf,
   makePrivate,
+  outlast,
   processNamesText,
+  runPatiently,
   type Say,
   unmountAll,
   unmountCopies,
@@ -112,7 +114,7 @@ export async function attach(
     makeDirectory(isFile ? dirname(path) : path);
     if (isFile && !isThere(path)) writeFileSync(path, '', { mode: 0o600 });
     if (mountAt(readMounts(), path)) await leavePeerGroup(path, deadline);
-    const result = await run('mount', ['--bind', source, path], { deadline, timeoutMs: 15_000 });
+    const result = await runPatiently(['mount', '--bind', source, path], deadline);
     if (result.code !== 0) throw new Failure('bind', `cannot attach ${path}: ${failureText(result)}`);
   } else {
     makeDirectory(dirname(path));
@@ -127,8 +129,7 @@ export async function attach(
  * made shared again, so that our unmount reaches services that have their own mount namespace.
  */
 async function leavePeerGroup(path: string, deadline: Deadline): Promise<void> {
-  for (const kind of ['--make-private', '--make-shared'])
-    await run('mount', [kind, path], { deadline, timeoutMs: 15_000 });
+  for (const kind of ['--make-private', '--make-shared']) await runPatiently(['mount', kind, path], deadline);
 }
 
 /**
@@ -164,6 +165,12 @@ function putAside(path: string): void {
  */
 export async function detach(attachment: Attachment, deadline: Deadline, say: Say = () => undefined): Promise<void> {
   const { path, source, by } = attachment;
+  // After this wait, a child that is still stuck shows that the storage hangs, and does not merely pause.
+  const hasAnsweredOrStalled = () => {
+    const child = stuckChild(path);
+    return !child || noteChildStandstill(path, child.pid).isTooLong;
+  };
+  await outlast(hasAnsweredOrStalled, deadline);
   await unmountStrays(attachment, deadline, say);
   await unmountImages(attachment, deadline, say);
   if (isBound(readMounts(), attachment)) await unmount(attachment, deadline, say);
@@ -180,7 +187,7 @@ async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Sa
   const home = mountAt(mounts, path) ?? mountOf(mounts, pathBehindLinks(mounts, source));
   if (home === undefined || strayMounts(attachment, mounts).length === 0) return;
   // Half of the time is left for the path itself.
-  await unmountAll(() => strayMounts(attachment), home, deadline.within(deadline.remaining() / 2), say);
+  await unmountAll(strayMounts(attachment), home, deadline.within(deadline.remaining() / 2), say);
 }
 
 /**
@@ -195,7 +202,7 @@ async function unmountImages({ path, source }: Attachment, deadline: Deadline, s
     const image = imageOf(device);
     if (image === undefined || !isBelow(image, [path, source])) continue;
     say(`unmounting ${mountPoint}: its image ${image} is in the shared data`);
-    const unmounted = async () => (await run('umount', [mountPoint], { deadline, timeoutMs: 5000 })).code === 0;
+    const unmounted = async () => (await runPatiently(['umount', mountPoint], deadline)).code === 0;
     if (await unmounted()) continue;
     await endProcessesUsing(mountPoint, deadline, say);
     await unmounted();
@@ -206,7 +213,7 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
   const { path } = attachment;
   const stillThere = () => isBound(readMounts(), attachment);
   const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {
-    const result = await run('umount', [flag, path], { deadline, timeoutMs: 5000 });
+    const result = await runPatiently(['umount', flag, path], deadline);
     if (result.survivor !== undefined) rememberStuckChild(path, result.survivor);
     return stillThere() ? failureText(result) : '';
   };

@@ -6,6 +6,7 @@ import { decodeOctalEscapes, linkTarget } from '../files/paths';
 export interface Mount {
   /** The mount id, which is unique among the current mounts. */
   readonly id: string;
+  readonly parentId: string;
   readonly mountPoint: string;
   /** The directory of the file system that is seen at the mount point. */
   readonly root: string;
@@ -16,7 +17,8 @@ export interface Mount {
   readonly source: string;
   /** Mounts of one peer group pass their submounts and unmounts on to each other, and to their slaves. */
   readonly peerGroup?: string;
-  readonly isSlave?: true;
+  /** The peer group that it is a slave of. */
+  readonly master?: string;
 }
 
 let lastRead: readonly Mount[] | undefined;
@@ -41,23 +43,28 @@ export function parseMounts(text: string): Mount[] {
     .filter((line) => line !== '')
     .map((line) => {
       const fields = line.split(' ');
-      const [id = '', , device = '', root = '', mountPoint = ''] = fields;
+      const [id = '', parentId = '', device = '', root = '', mountPoint = ''] = fields;
       // Any number of optional fields stands before the dash.
       const dash = fields.indexOf('-', 6);
-      const tag = (name: string) => fields.slice(6, dash).find((field) => field.startsWith(name));
-      const peerGroup = tag('shared:');
+      const tag = (name: string) =>
+        fields
+          .slice(6, dash)
+          .find((field) => field.startsWith(name))
+          ?.slice(name.length);
+      const [peerGroup, master] = [tag('shared:'), tag('master:')];
       const [type = '', source = ''] = fields.slice(dash + 1);
       // NFS always gives / as the root, and the directory as part of the source.
       const directory = isNfs(type) ? source.replace(/^.*?:(?=\/)/, '').replace(/(.)\/+$/, '$1') : root;
       return {
         id,
+        parentId,
         device,
         root: decodeOctalEscapes(directory),
         mountPoint: decodeOctalEscapes(mountPoint),
         type,
         source,
         ...(peerGroup && { peerGroup }),
-        ...(tag('master:') && { isSlave: true }),
+        ...(master && { master }),
       };
     });
 }

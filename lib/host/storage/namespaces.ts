@@ -1,96 +1,89 @@
 import { readlinkSync } from 'node:fs';
-import { join, relative } from 'node:path';
 import { attempt } from '../../ocf/failure';
-import { readLocalFile } from '../files/local-file';
-import { isBelow } from '../files/paths';
-import { allProcesses } from '../programs/processes';
-import { type Mount, mountAt, parseMounts, readMounts } from './mounts';
+import { namesIn, readLocalFile } from '../files/local-file';
+import { allProcesses, openFiles } from '../programs/processes';
+import { run } from '../programs/run';
+import { type Mount, parseMounts, readMounts } from './mounts';
 
 // The other mount namespaces of this host: those of sandboxed services, of containers and of `unshare`. Each has copies of the host's
 // mounts, and a disk stays mounted as long as one copy does.
 
+/** The namespace files to enter one after the other; none for the host. A file after the first is mounted in the namespace before it. */
+export type Route = readonly string[];
+
 export interface Namespace {
-  /** Its processes, first those that see all of it. */
-  readonly pids: readonly number[];
-  /** Its mounts at this moment; none once its processes have ended. */
-  mounts(): Mount[];
-  /** A process through which to run a program there. Undefined if a user or a container has chosen what that program would be. */
-  entrance(): number | undefined;
+  readonly route: Route;
+  /** The processes that keep it alive: by a thread in it, or by an open file. */
+  readonly pids: number[];
+  /** The bind mounts of its namespace file, which keep it alive too. */
+  readonly pins: { readonly route: Route; readonly mountPoint: string }[];
+  mounts: readonly Mount[];
 }
 
-export function otherNamespaces(): Namespace[] {
-  const byId = new Map<string, number[]>();
+export async function otherNamespaces(): Promise<Namespace[]> {
+  const found = new Map<string, Namespace>();
+  const ours = procLink('self/ns/mnt');
+  const note = (id: string, route: Route) => {
+    if (!/^mnt:\[\d+\]$/.test(id) || id === ours) return undefined;
+    if (!found.has(id)) found.set(id, { route, pids: [], pins: [], mounts: [] });
+    return found.get(id);
+  };
+  const notePins = (route: Route, mounts: readonly Mount[], pids: readonly number[]) => {
+    for (const { root, mountPoint } of mounts) {
+      const pinned = note(root, [...route, `.${mountPoint}`]);
+      pinned?.pins.push({ route, mountPoint });
+      pinned?.pids.push(...pids.filter((pid) => openFiles(pid).some(({ target }) => target === mountPoint)));
+    }
+  };
   for (const pid of allProcesses()) {
-    const id = link(pid, 'ns/mnt');
-    if (id !== undefined) byId.set(id, [...(byId.get(id) ?? []), pid]);
+    const threads = attempt(() => namesIn(`/proc/${pid}/task`)) ?? [];
+    for (const file of threads.map((thread) => `${pid}/task/${thread}/ns/mnt`))
+      note(procLink(file), [`/proc/${file}`])?.pids.push(pid);
   }
-  byId.delete(link(process.pid, 'ns/mnt') ?? '');
-  return [...byId].map(([id, pids]) => namespaceOf(id, pids));
+  for (const pid of allProcesses())
+    for (const { fd, target } of openFiles(pid)) note(target, [`/proc/${pid}/fd/${fd}`])?.pids.push(pid);
+  notePins([], readMounts(), allProcesses());
+  // This also visits the namespaces that it adds.
+  for (const namespace of found.values()) {
+    namespace.mounts = await mountsIn(namespace.route);
+    notePins(namespace.route, namespace.mounts, namespace.pids);
+  }
+  return [...found.values()];
 }
 
-function namespaceOf(id: string, members: readonly number[]): Namespace {
-  // A process in a chroot sees only a part of its namespace.
-  const seesAll = (pid: number) => link(pid, 'root') === '/';
-  const pids = [...members.filter(seesAll), ...members.filter((pid) => !seesAll(pid))];
-  const member = () => pids.find((pid) => link(pid, 'ns/mnt') === id);
-  const mounts = () => {
-    const pid = member();
-    return pid === undefined ? [] : parseMounts(attempt(() => readLocalFile(`/proc/${pid}/mountinfo`)) ?? '');
-  };
-  const entrance = () => {
-    const pid = member();
-    if (pid === undefined || !seesAll(pid) || link(pid, 'ns/user') !== link(process.pid, 'ns/user')) return undefined;
-    const [theirs, ours] = [mountAt(mounts(), '/'), mountAt(readMounts(), '/')];
-    return theirs && ours && !showsSame(theirs, ours) ? undefined : pid;
-  };
-  return { pids, mounts, entrance };
+/** The target of a link in /proc; empty if its process has ended. */
+export function procLink(name: string): string {
+  return attempt(() => readlinkSync(`/proc/${name}`)) ?? '';
 }
 
-function link(pid: number, name: string): string | undefined {
-  return attempt(() => readlinkSync(`/proc/${pid}/${name}`));
+/** The thread, as a path in /proc, by which a route enters its namespace; undefined if that has no process. */
+export function threadOf(route: Route): string | undefined {
+  return /^\/proc\/(.*)\/ns\/mnt$/.exec(route.at(-1) ?? '')?.[1];
 }
 
-/** The command that runs a program in the mount namespace of a process. `--namespace` of mount and umount needs util-linux 2.33. */
-export function inNamespace(pid: number | undefined, program: string, args: readonly string[]): [string, string[]] {
-  return pid === undefined ? [program, [...args]] : ['nsenter', ['--mount', `--target=${pid}`, program, ...args]];
+/** The mount table lists only what is below the root of its process. */
+const printAllMounts = 'opendir P, "/proc/self" and chroot "." and chdir P and open M, "mountinfo" or die; print <M>';
+
+/** The mounts of a namespace at this moment; none once it has ended. */
+export async function mountsIn(route: Route): Promise<readonly Mount[]> {
+  if (route.length === 0) return readMounts();
+  const thread = threadOf(route);
+  const seen = (thread && attempt(() => readLocalFile(`/proc/${thread}/mountinfo`))) || '';
+  if (seen !== '' && procLink(`${thread}/root`) === '/') return parseMounts(seen);
+  const { code, stdout } = await run(...through(route, ['perl', '-e', printAllMounts]));
+  return parseMounts(code === 0 ? stdout : seen);
 }
 
 /**
- * Returns those of another namespace's mounts that would keep the file system of `directory` mounted after the host has unmounted it. An
- * unmount reaches only the copies that still follow a mount of the host, and only if nothing else is mounted in them. Mounts
- * that show nothing of `directory` are left to whoever else uses the disk.
+ * The command that runs a program in a namespace, whose root is then the working directory: /a there is `./a`. The program keeps the host's
+ * root, so nothing is run that a user or a container has put there. `--namespace` of mount and umount would need util-linux 2.33.
  */
-export function mountsKeeping(
-  directory: string,
-  home: Mount,
-  ours: readonly Mount[],
-  theirs: readonly Mount[],
-): Mount[] {
-  const root = join(home.root, relative(home.mountPoint, directory));
-  const isIn = (path: string, top: string) => top === '/' || isBelow(path, [top]);
-  const showsData = (mount: Mount) =>
-    mount.device === home.device && isIn(mount.root, home.root) && (isIn(mount.root, root) || isIn(root, mount.root));
-  const kept = theirs.filter(showsData).flatMap((copy) => {
-    const followed = ours.filter((mount) => follows(copy, mount));
-    const original = mountAt(followed, copy.mountPoint) ?? followed[0];
-    if (!original) return [copy];
-    return theirs.filter(({ mountPoint }) => {
-      if (!mountPoint.startsWith(`${copy.mountPoint}/`)) return false;
-      const name = mountPoint.slice(copy.mountPoint.length);
-      return isIn(join(copy.root, name), root) && !mountAt(ours, join(original.mountPoint, name));
-    });
-  });
-  return theirs.filter((mount) => kept.includes(mount));
+export function through(route: Route, words: readonly string[]): [string, string[]] {
+  const [program = '', ...args] = [...route.flatMap((file) => ['nsenter', `--mount=${file}`, '--root=/']), ...words];
+  return [program, args];
 }
 
-/** If the original is private itself, the mount table does not tell whether its unmount propagates. */
-function follows(copy: Mount, original: Mount): boolean {
-  const { peerGroup } = original;
-  return (
-    showsSame(copy, original) && (peerGroup === undefined || copy.peerGroup === peerGroup || copy.isSlave === true)
-  );
-}
-
-function showsSame(one: Mount, other: Mount): boolean {
-  return one.device === other.device && one.root === other.root;
+/** The command that runs a program in the mount namespace of one of our own processes, with the root that it has there. */
+export function inNamespace(pid: number | undefined, program: string, args: readonly string[]): [string, string[]] {
+  return pid === undefined ? [program, [...args]] : ['nsenter', ['--mount', `--target=${pid}`, program, ...args]];
 }

@@ -18,11 +18,30 @@ export function mountsBelow(mounts: readonly Mount[], directory: string): Mount[
   return later.filter(({ mountPoint }) => mountPoint.startsWith(`${directory}/`));
 }
 
-/** Whether a later mount above its mount point hides it. */
+/** The mount that this one is mounted in. The root of a namespace may be listed as its own parent. */
+export function parentOf(mounts: readonly Mount[], mount: Mount): Mount | undefined {
+  return mounts.find(({ id }) => id === mount.parentId && id !== mount.id);
+}
+
+export function childrenOf(mounts: readonly Mount[], mount: Mount): Mount[] {
+  return mounts.filter(({ id, parentId }) => parentId === mount.id && id !== mount.id);
+}
+
+/** A mount, and all that is mounted in it. */
+export function treeOf(mounts: readonly Mount[], mount: Mount): Mount[] {
+  return [mount, ...childrenOf(mounts, mount).flatMap((child) => treeOf(mounts, child))];
+}
+
+/** Whether its mount point leads to it, and not to a mount on top of it. */
+export function isReachable(mounts: readonly Mount[], mount: Mount): boolean {
+  return !isCovered(mounts, mount) && childrenOf(mounts, mount).every((child) => child.mountPoint !== mount.mountPoint);
+}
+
+/** Whether another mount above its mount point hides it. */
 export function isCovered(mounts: readonly Mount[], mount: Mount): boolean {
-  return mounts
-    .slice(mounts.indexOf(mount) + 1)
-    .some(({ mountPoint }) => mount.mountPoint.startsWith(`${mountPoint}/`));
+  const parent = parentOf(mounts, mount);
+  const hides = ({ mountPoint }: Mount) => mount.mountPoint.startsWith(`${mountPoint}/`);
+  return parent !== undefined && (childrenOf(mounts, parent).some(hides) || isCovered(mounts, parent));
 }
 
 /** The tops of the trees that these mounts form; of several at one mount point, the visible one. */

@@ -1,23 +1,16 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
-import { isBelow } from '../files/paths';
-import { ancestors, killProcess, processesUsing, programName } from '../programs/processes';
+import { ancestors, hasEnded, hasThreadIn, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
-import {
-  isSingleNodeFileSystem,
-  type Mount,
-  mountAt,
-  mountOf,
-  ownFileSystem,
-  pathBehindLinks,
-  readMounts,
-} from './mounts';
-import { inNamespace, mountsKeeping, type Namespace, otherNamespaces } from './namespaces';
-import { rememberStuckChild } from './stuck-child';
-import { isCovered, mountText, outermost } from './submounts';
+import { stallTimeoutMs } from '../standstill';
+import { diskHolders, type Holder, isInOurUserNamespace } from './disk-holders';
+import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
+import { mountsIn, type Namespace, otherNamespaces, type Route, through } from './namespaces';
+import { hasStorageStalled, rememberStuckChild } from './stuck-child';
+import { childrenOf, isReachable, mountText, outermost, treeOf } from './submounts';
 
-// Unmounting what others have mounted in the shared data.
+// Unmounting what others have mounted in the shared data, and what other mount namespaces have of it.
 //
 // After `mount --rbind /dev ROOT/dev`, ROOT/dev is a peer of /dev, and unmounting ROOT/dev/pts would unmount the host's /dev/pts too. So a
 // tree of mounts is made private first. That also keeps the unmount from reaching the copies in the mount namespaces of services, where
@@ -26,42 +19,74 @@ import { isCovered, mountText, outermost } from './submounts';
 /** Receives messages for the administrator. */
 export type Say = (text: string) => void;
 
-const commandLimitMs = 5000;
-/** How long processes that use a path may take to end, ms: once after SIGTERM, once after SIGKILL. */
+/** How long a step may take once the storage is known to hang, ms. */
+const hungLimitMs = 5000;
+/** How long a process may take to end after SIGTERM, apart from the time for which it waits for the storage, ms. */
 const endingMs = 3000;
 /** Acts on the path as given, without looking at a file system that may hang, and without helper programs. */
 const plainly = ['--no-canonicalize', '--internal-only', '--no-mtab'];
 
-/**
- * Unmounts all that `find` returns, until it returns nothing or nothing more can be done. `home` is the shared file system. Failures are
- * only logged: the caller looks at what is left.
- */
-export async function unmountAll(find: () => Mount[], home: Mount, deadline: Deadline, say: Say): Promise<void> {
-  const found = find();
-  const tried = new Set<string>();
-  const next = () => outermost(find()).find(({ id }) => !tried.has(id));
-  for (let top = next(); top !== undefined && !deadline.passed(); top = next()) {
-    tried.add(top.id);
-    say(`unmounting ${mountText(top)}: it is mounted in the shared data`);
-    const result = await unmountTree(top, home, deadline, say);
-    if (result.code !== 0) say(`${top.mountPoint} stays mounted: ${failureText(result)}`);
-    if (result.survivor === undefined) continue;
-    rememberStuckChild(top.mountPoint, result.survivor);
-    return;
-  }
-  if (found.length > 0) await unmountCopies(found, home, deadline, say);
+let hasWaitedInVain = false;
+
+/** The limit of a step that may be blocked on the storage. It outlasts a pause, and leaves time for the steps after it. */
+function patience(deadline: Deadline): Deadline {
+  const limitMs = hasWaitedInVain || hasStorageStalled() ? hungLimitMs : Math.max(hungLimitMs, stallTimeoutMs());
+  return deadline.within(Math.min(limitMs, Math.max(deadline.remaining() / 2, deadline.remaining() - 3 * hungLimitMs)));
 }
 
-async function unmountTree(top: Mount, home: Mount, deadline: Deadline, say: Say): Promise<CommandResult> {
-  const { mountPoint } = top;
-  const tree = readMounts().filter((mount) => isBelow(mount.mountPoint, [mountPoint]));
-  if (tree.length > 1) {
-    const result = await makePrivate(mountPoint, deadline);
-    if (result.code !== 0) return result;
+/** Waits for something that the storage may hold up. */
+export async function outlast(isOver: () => boolean, deadline: Deadline): Promise<void> {
+  if (!(await waitUntil(isOver, patience(deadline)))) hasWaitedInVain = true;
+}
+
+/** Runs mount or umount, in the namespace at the end of `route`. */
+export async function runPatiently(
+  words: readonly string[],
+  deadline: Deadline,
+  route: Route = [],
+): Promise<CommandResult> {
+  const result = await run(...through(route, words), { timeoutMs: patience(deadline).limit(Number.POSITIVE_INFINITY) });
+  hasWaitedInVain ||= result.timedOut;
+  return result;
+}
+
+/** Unmounts these mounts, and their copies. `home` is the shared file system. Failures are only logged: the caller looks at what is left. */
+export async function unmountAll(mounts: readonly Mount[], home: Mount, deadline: Deadline, say: Say): Promise<void> {
+  for (const top of outermost(mounts)) {
+    say(`unmounting ${mountText(top)}: it is mounted in the shared data`);
+    if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, deadline, say);
   }
-  if (!isSingleNodeFileSystem(home)) return umount(['--lazy', mountPoint], deadline);
-  await endProcessesUsing(mountPoint, deadline, say);
-  return umount([mayUseDisk(tree, home) ? '--recursive' : '--lazy', mountPoint], deadline);
+  if (await unmountIn({ route: [], mounts: readMounts() }, mounts, home, deadline, say))
+    await unmountCopies(mounts, home, deadline, say);
+}
+
+/** Unmounts these mounts of a namespace with all that is mounted in them. Returns false if an unmount hangs. */
+async function unmountIn(
+  { route, mounts: before }: Pick<Namespace, 'route' | 'mounts'>,
+  tops: readonly Mount[],
+  home: Mount,
+  deadline: Deadline,
+  say: Say,
+): Promise<boolean> {
+  const left = new Set(tops.flatMap((top) => treeOf(before, top)).map(({ id }) => id));
+  while (left.size > 0 && !deadline.passed()) {
+    const mounts = await mountsIn(route);
+    const [top] = outermost(mounts.filter((mount) => left.has(mount.id) && isReachable(mounts, mount)));
+    if (!top) break;
+    const [path, tree] = [`.${top.mountPoint}`, treeOf(mounts, top)];
+    for (const { id } of tree) left.delete(id);
+    const usesDisk = mayUseDisk(tree, home);
+    let result = tree.length > 1 ? await makePrivate(path, deadline, route) : undefined;
+    if (!result || result.code === 0) {
+      // --recursive would need the mount table, which a program with the host's root cannot see.
+      if (usesDisk && !(await unmountIn({ route, mounts }, childrenOf(mounts, top), home, deadline, say))) return false;
+      result = await runPatiently(['umount', ...plainly, ...(usesDisk ? [] : ['--lazy']), path], deadline, route);
+    }
+    if (result.code !== 0) say(`${top.mountPoint} stays mounted: ${failureText(result)}`);
+    if (result.survivor !== undefined) rememberStuckChild(top.mountPoint, result.survivor);
+    if (result.timedOut) return false;
+  }
+  return true;
 }
 
 /** Whether a lazy unmount of these mounts could hide that the disk is still in use when the other node mounts it. */
@@ -71,7 +96,7 @@ function mayUseDisk(tree: readonly Mount[], home: Mount): boolean {
   return isSingleNodeFileSystem(home) && tree.some(uses);
 }
 
-/** Unmounts the copies that other mount namespaces have of these mounts. Failures are only logged. */
+/** Unmounts the copies of these mounts in the namespaces that have the host's root, unlike containers. Failures are only logged. */
 export async function unmountCopies(
   originals: readonly Mount[],
   home: Mount,
@@ -80,83 +105,62 @@ export async function unmountCopies(
 ): Promise<void> {
   const isCopy = (mount: Mount) =>
     originals.some(({ mountPoint, device }) => mountPoint === mount.mountPoint && device === mount.device);
-  await unmountElsewhere((mounts) => mounts.filter(isCopy), home, deadline, say);
-}
-
-/**
- * Makes sure that no other mount namespace keeps the directory's file system mounted once this node has unmounted it. Does nothing for a
- * file system that two nodes may have mounted. @throws Failure `path-busy`.
- */
-export async function freeDisk(directory: string, deadline: Deadline, say: Say): Promise<void> {
-  const path = pathBehindLinks(readMounts(), directory);
-  const home = mountOf(readMounts(), path);
-  if (!home || !isSingleNodeFileSystem(home) || ownFileSystem(readMounts(), path)) return;
-  const find = (mounts: readonly Mount[]) => mountsKeeping(path, home, readMounts(), mounts);
-  const holders = () =>
-    otherNamespaces().flatMap(({ pids, mounts }) => {
-      const kept = outermost(find(mounts())).map(({ mountPoint }) => mountPoint);
-      return kept.length === 0 ? [] : `${kept.join(', ')} for ${processNamesText(pids.slice(0, 1))}`;
-    });
-  if (holders().length === 0) return;
-  await unmountElsewhere(find, home, deadline, say);
-  // The namespace may be about to end, as that of a container which the cluster is stopping too.
-  if (await waitUntil(() => holders().length === 0, deadline, 500)) return;
-  const text = `${home.source} stays mounted in another mount namespace, so no other node may mount it`;
-  throw new Failure('path-busy', `${text}: ${holders().join('; ')}`);
-}
-
-/** Unmounts what `find` selects from the mounts of each other namespace. */
-async function unmountElsewhere(
-  find: (mounts: readonly Mount[]) => Mount[],
-  home: Mount,
-  deadline: Deadline,
-  say: Say,
-): Promise<void> {
-  for (const namespace of otherNamespaces()) {
-    const tried = new Set<string>();
-    const next = () => {
-      const mounts = namespace.mounts();
-      const reachable = (mount: Mount) => mountAt(mounts, mount.mountPoint) === mount && !isCovered(mounts, mount);
-      return outermost(find(mounts).filter(reachable)).find(({ id }) => !tried.has(id));
-    };
-    for (let top = next(); top !== undefined && !deadline.passed(); top = next()) {
-      tried.add(top.id);
-      const result = await unmountCopy(namespace, top, home, deadline, say);
-      if (result === undefined || result.code === 0) continue;
-      say(
-        `${top.mountPoint} stays mounted for ${processNamesText(namespace.pids.slice(0, 1))}: ${failureText(result)}`,
-      );
-      if (result.timedOut) return;
-    }
+  for (const namespace of await otherNamespaces()) {
+    const { mounts } = namespace;
+    if (mountAt(mounts, '/')?.device === mountAt(readMounts(), '/')?.device)
+      await unmountIn(namespace, mounts.filter(isCopy), home, deadline, say);
   }
 }
 
-/** Returns undefined if the namespace has ended, or must not be entered. */
-async function unmountCopy(
-  { pids, mounts, entrance }: Namespace,
-  { mountPoint }: Mount,
-  home: Mount,
+/**
+ * Makes sure that no other mount namespace keeps a disk mounted once this node has unmounted it. Processes are ended only where unmounting
+ * fails, and only if the disk leaves this node. @throws Failure `path-busy`.
+ */
+export async function freeDisk(
+  disk: Mount,
+  stays: () => Promise<boolean>,
   deadline: Deadline,
   say: Say,
-): Promise<CommandResult | undefined> {
-  if (entrance() === undefined) return undefined;
-  const tree = mounts().filter((mount) => isBelow(mount.mountPoint, [mountPoint]));
-  const usesDisk = mayUseDisk(tree, home);
-  if (usesDisk) await endProcessesUsing(mountPoint, deadline, say, pids);
-  const pid = entrance();
-  if (pid === undefined) return undefined;
-  const isolated = await makePrivate(mountPoint, deadline, pid);
-  return isolated.code === 0 ? umount([usesDisk ? '--recursive' : '--lazy', mountPoint], deadline, pid) : isolated;
+): Promise<void> {
+  let holders = await diskHolders(disk);
+  const unmountWhere = async (isChosen: (holder: Holder) => boolean) => {
+    for (const holder of holders.filter(isChosen)) {
+      say(`unmounting ${holderText(holder)}`);
+      await unmountIn(holder, holder.kept, disk, deadline, say);
+    }
+    holders = await diskHolders(disk);
+  };
+  const end = (pids: () => number[]) => endProcesses(pids, disk.source, deadline, say);
+  if (holders.length > 0) await unmountWhere(({ isLocked, users }) => !isLocked && users().length === 0);
+  if (holders.length === 0) return;
+  if (await stays())
+    return say(
+      `${disk.source} is also mounted elsewhere; end that before the disk moves: ${holders.map(holderText).join('; ')}`,
+    );
+  const isFreed = async () => {
+    await end(() => holders.flatMap(({ users }) => users()));
+    await unmountWhere(() => true);
+    await end(() => holders.flatMap(({ pids }) => pids.filter((pid) => !hasEnded(pid))));
+    for (const { route, mountPoint } of holders.flatMap(({ pins }) => pins).reverse()) {
+      say(`unmounting ${mountPoint}: it keeps a mount namespace that has ${disk.source} mounted`);
+      await runPatiently(['umount', ...plainly, `.${mountPoint}`], deadline, route);
+    }
+    holders = await diskHolders(disk);
+    return holders.length === 0;
+  };
+  if (await waitUntil(isFreed, deadline.reserving(hungLimitMs), 1000)) return;
+  const text = `${disk.source} stays mounted in another mount namespace, so no other node may mount it`;
+  throw new Failure('path-busy', `${text}: ${holders.map(holderText).join('; ')}`);
+}
+
+function holderText({ kept, pids, pins }: Holder): string {
+  const owner = processNamesText(pids.slice(0, 1)) || `the namespace at ${pins[0]?.mountPoint}`;
+  return `${outermost(kept).map(({ mountPoint }) => mountPoint)} for ${owner}`;
 }
 
 /** Keeps an unmount of anything in this tree from spreading to the mounts that it was bound from. */
-export function makePrivate(mountPoint: string, deadline: Deadline, namespace?: number): Promise<CommandResult> {
-  const words = [...plainly, '--make-rprivate', mountPoint];
-  return run(...inNamespace(namespace, 'mount', words), { deadline, timeoutMs: commandLimitMs });
-}
-
-function umount(words: readonly string[], deadline: Deadline, namespace?: number): Promise<CommandResult> {
-  return run(...inNamespace(namespace, 'umount', [...plainly, ...words]), { deadline, timeoutMs: commandLimitMs });
+export function makePrivate(mountPoint: string, deadline: Deadline, route?: Route): Promise<CommandResult> {
+  return runPatiently(['mount', ...plainly, '--make-rprivate', mountPoint], deadline, route);
 }
 
 /** The file behind a loop device; undefined for any other device. */
@@ -165,21 +169,25 @@ export function imageOf(device: string): string | undefined {
   return loop === undefined ? undefined : readLocalFile(`/sys/block/${loop}/loop/backing_file`)?.trim();
 }
 
-/** Ends the processes that use a path with SIGTERM and then SIGKILL, as the Filesystem agent does. Our own ancestors are spared. */
-export async function endProcessesUsing(
-  path: string,
-  deadline: Deadline,
-  say: Say,
-  among?: readonly number[],
-): Promise<void> {
-  const spared = ancestors();
-  const users = () => processesUsing([path]).filter((pid) => !spared.includes(pid) && (among?.includes(pid) ?? true));
-  const found = users();
-  if (found.length > 0) say(`ending processes that still use ${path}: ${processNamesText(found)}`);
-  for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-    for (const pid of users()) killProcess(pid, signal);
-    if (await waitUntil(() => users().length === 0, deadline.within(endingMs))) return;
-  }
+export function endProcessesUsing(path: string, deadline: Deadline, say: Say): Promise<void> {
+  return endProcesses(() => processesUsing([path]), path, deadline, say);
+}
+
+/** Ends processes with SIGTERM and then SIGKILL, as the Filesystem agent does. Spares init, our ancestors and the cluster's daemons. */
+async function endProcesses(find: () => number[], used: string, deadline: Deadline, say: Say): Promise<void> {
+  const spared = [1, ...ancestors()];
+  const isOfCluster = (pid: number) => /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && isInOurUserNamespace(pid);
+  const left = () => [...new Set(find())].filter((pid) => !spared.includes(pid) && !isOfCluster(pid));
+  if (left().length > 0) say(`ending processes that still use ${used}: ${processNamesText(left())}`);
+  for (const pid of left()) killProcess(pid, 'SIGTERM');
+  let grace = deadline.within(endingMs);
+  const isGraceOver = () => {
+    const pids = left();
+    if (pids.some((pid) => hasThreadIn(pid, 'D'))) grace = deadline.within(endingMs);
+    return pids.length === 0 || grace.passed();
+  };
+  await outlast(isGraceOver, deadline);
+  await outlast(() => left().map((pid) => killProcess(pid)).length === 0, deadline);
 }
 
 export function processNamesText(pids: readonly number[]): string {

@@ -1,8 +1,7 @@
 import { isDeviceTag, linkOfTag } from '../../cluster/configuration/device-tag';
 import { filesystemId } from '../../cluster/configuration/model';
-import { filesystemResources } from '../../cluster/state/storage';
 import { shellWord } from '../../host/programs/shell-word';
-import { type Cib, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import { type Cib, filesystemResources, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { NotApplicable } from '../fact';
 import { type Finding, mergeFindings, ok, problem } from '../finding';
 import { type Check, check, registeredCluster, settingsOrSkip } from '../site';

@@ -28,6 +28,7 @@ const mounts = parseMounts(text);
 test('a mountinfo line is parsed into its fields', async (t) => {
   const expected = {
     id: '40',
+    parentId: '22',
     mountPoint: '/shared',
     root: '/export/xcat',
     device: '8:16',
