@@ -73,6 +73,7 @@ export const extended: readonly string[] = [
   'cluster/busy-day',
   'cluster/busy-day-sqlite',
   'cluster/database-mistakes',
+  'cluster/disk-holders',
   'cluster/network',
   'cluster/outages',
   'cluster/shared-storage',

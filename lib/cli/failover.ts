@@ -9,7 +9,7 @@ import {
   withFailoverLock,
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
-import { requestsWarning, waitForRequests } from '../failover/requests';
+import { holdersWarning, requestsWarning, waitForRequests } from '../failover/requests';
 import { Failure, messageOf } from '../ocf/failure';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { flagsOf, optionValues } from '../setup/read-options';
@@ -113,8 +113,8 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
     // The cluster may have changed meanwhile.
     plan = await makePlan(true);
   }
-  const cutOff = await requestsWarning(plan);
-  return { ...plan, warnings: [...(cutOff ? [cutOff] : []), ...(plan.warnings ?? [])] };
+  const cutOff = [await requestsWarning(plan), await holdersWarning(plan)].flatMap((text) => text ?? []);
+  return { ...plan, warnings: [...cutOff, ...(plan.warnings ?? [])] };
 }
 
 function performMove(driver: Driver, move: FailoverPlan): Promise<void> {

@@ -1,6 +1,12 @@
+import { line, listOf } from '../host/files/shape';
+import { endangeredProcesses } from '../host/storage/disk-holders';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { readRecords } from '../pacemaker/attribute-records';
+import { nodeAttributes } from '../pacemaker/node-attributes';
 import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/xcatd/requests';
+import { holdersText } from '../site/rules/data';
+import { attachedSet } from '../xcat/attached';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */
@@ -20,6 +26,16 @@ export async function requestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): P
   const effect =
     'the move cuts off what has not ended 30 s after xcatd is told to stop; --wait-for-requests waits first';
   return `${stops.node} is running ${requestsText(requests)}; ${effect}`;
+}
+
+/** The warning for a move that may end processes to free the shared disk, if it may. */
+export async function holdersWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
+  if (!stops) return undefined;
+  const directory = stops.isHere ? attachedSet()?.directory : undefined;
+  const processes = directory
+    ? await endangeredProcesses(directory)
+    : (await readRecords(nodeAttributes.diskHolders, listOf(line), Deadline.in(5000))).get(stops.node);
+  return processes?.length ? `on ${stops.node}, ${holdersText(processes)}` : undefined;
 }
 
 /**

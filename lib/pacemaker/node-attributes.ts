@@ -35,6 +35,8 @@ export const nodeAttributes = {
   runningServices: (resource: string) => privateOne(`xcatha-running-${resource}`),
   /** The requests that xcatd is processing, which a move would cut off. */
   xcatdRequests: privateOne('xcatha-requests'),
+  /** The processes that a move may end to free the shared disk. */
+  diskHolders: privateOne('xcatha-disk-holders'),
 
   /** The node's encrypted listing, for the comparison of the hosts. It is long and seldom changes. */
   listingPage: (page: number) => privateOne(`xcatha-listing-${page}`),

@@ -12,6 +12,7 @@ import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
 import { upgradedUnattended } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
 import { selinuxState } from '../host/selinux';
+import { endangeredProcesses } from '../host/storage/disk-holders';
 import { readMounts } from '../host/storage/mounts';
 import { Deadline } from '../ocf/deadline';
 import { ReturnCode } from '../ocf/return-codes';
@@ -174,6 +175,10 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
       return set !== undefined && savedProgress(set) !== undefined;
     }),
     paths: ofSetup(host.pathFacts),
+    coveredMounts: ofXcat(async (_, directory) =>
+      host.coveredMounts((await settings())?.attachments ?? [], directory, deadline),
+    ),
+    diskHolders: ofXcat((_, directory) => (directory === undefined ? [] : endangeredProcesses(directory))),
     addresses,
     /** The hardware address of another host that answers for the virtual address; undefined: none, or not looked for. */
     otherHolder: ofSetup(async (own) =>

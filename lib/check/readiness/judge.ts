@@ -17,6 +17,7 @@ const checks = [
   'storage-access',
   'data-set',
   'data-attachable',
+  'data-covered',
   'nodes-subnet',
   'extra-vips',
   'xcat-installed',

@@ -7,10 +7,13 @@ import {
   type TcpConnection,
   tickle,
 } from '../../host/network/connections';
+import { endangeredProcesses } from '../../host/storage/disk-holders';
 import { sharedStorage, storageLimitMs } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { messageOf, succeeds } from '../../ocf/failure';
+import { publishRecord } from '../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../pacemaker/installation';
+import { nodeAttributes } from '../../pacemaker/node-attributes';
 import { roleStateDirectory } from '../../role-state/role-state';
 import { attachedSet } from '../../xcat/attached';
 import { nfsChangeSaver } from '../nfs/saved-clients';
@@ -25,6 +28,7 @@ import { noRequests, publishRequests, runningRequests } from '../xcatd/requests'
 const connectionsEveryMs = 200;
 const requestsEveryMs = 1000;
 const nfsEveryMs = 500;
+const holdersEveryMs = 10_000;
 /** The pause after each round of tickles. A peer may miss one, or still send its answer to the previous node. */
 const ticklePausesMs = [600, 1000, 2000, 4000, 0];
 
@@ -40,7 +44,8 @@ export async function trackClients(stop: AbortSignal, say: LogLine): Promise<voi
     if (!stop.aborted) inherited = [];
   });
   // Inherited connections stay listed until they are reset, in case the management node moves again at once.
-  await Promise.all([reset, trackConnections(list, () => inherited, stop), trackRequests(stop), trackNfs(stop, say)]);
+  const others = [trackRequests(stop), trackDiskHolders(directory, stop), trackNfs(stop, say)];
+  await Promise.all([reset, trackConnections(list, () => inherited, stop), ...others]);
 }
 
 async function resetConnections(connections: readonly TcpConnection[], stop: AbortSignal, say: LogLine): Promise<void> {
@@ -92,6 +97,16 @@ export async function trackRequests(stop: AbortSignal): Promise<void> {
     if (key !== published && pacemakerRuns()) published = (await publishRequests(requests)) ? key : undefined;
   } while (await pause(requestsEveryMs, stop));
   if (published !== '0' && pacemakerRuns()) await publishRequests(noRequests);
+}
+
+/** Publishes the processes that a move may end, for a move that is planned on the other node. */
+export async function trackDiskHolders(directory: string, stop: AbortSignal): Promise<void> {
+  let published: string | undefined;
+  do {
+    const names = await endangeredProcesses(directory).catch(() => []);
+    if (names.join() === published || !pacemakerRuns()) continue;
+    if (await succeeds(publishRecord(nodeAttributes.diskHolders, names, Deadline.in(5000)))) published = names.join();
+  } while (await pause(holdersEveryMs, stop));
 }
 
 async function trackNfs(stop: AbortSignal, say: LogLine): Promise<void> {

@@ -17,6 +17,9 @@ import { isEnabledAtBoot } from '../../host/programs/units';
 import { strayMountTexts } from '../../host/storage/attaching';
 import { type Attachment, attachmentState, keptNewerDirectories } from '../../host/storage/attachment';
 import { freeSpace } from '../../host/storage/directory';
+import { localSubmounts } from '../../host/storage/local-tree';
+import { sharedStorage } from '../../host/storage/storage';
+import { isPseudo } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
@@ -179,6 +182,26 @@ export function pathFacts({ attachments, attach }: Settings) {
       mounts,
     };
   });
+}
+
+/**
+ * This node's own mounts below the paths, which the shared data covers. Those whose content the set-up has copied are left out: if the
+ * shared `directory` cannot be seen from here, the node's own disks are taken to be such.
+ */
+export async function coveredMounts(
+  attachments: readonly Attachment[],
+  directory: string | undefined,
+  deadline: Deadline,
+) {
+  const covered = new Set<string>();
+  for (const attachment of attachments) {
+    for (const { name, isOwnDisk } of localSubmounts(attachment).filter((mount) => !isPseudo(mount))) {
+      const words = ['/usr/bin/find', attachment.source + name, '-maxdepth', '0', '!', '-empty'];
+      const isCopied = directory ? (await sharedStorage(directory, deadline).run(words)).stdout !== '' : isOwnDisk;
+      if (!isCopied) covered.add(attachment.path + name);
+    }
+  }
+  return [...covered];
 }
 
 /** Finds another host that answers for the virtual address. Skipped while the group runs on another node, which is meant to answer. */

@@ -25,6 +25,10 @@ import {
 import { lostStorageAdvice } from './removal';
 import { type SharedPlaces, sharePathProblem } from './shareable-paths';
 
+export function holdersText(processes: readonly string[]): string {
+  return `a move may end ${sampleText(processes)}, whose mount namespace keeps the shared disk mounted`;
+}
+
 /** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
 export const dataChecks: readonly Check[] = [
   check('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
@@ -108,6 +112,24 @@ export const dataChecks: readonly Check[] = [
     return warning(
       `mounted on this node only: ${mounts.join(', ')}`,
       'a stop of the management node unmounts what is in the shared data; by hand: mount --make-rprivate PATH && umount --recursive PATH',
+    );
+  }),
+  check('data-covered', 'the shared data covers no mount of this node', (facts) => {
+    settingsOrSkip(facts);
+    const mounts = valueOrSkip(facts.coveredMounts);
+    if (mounts.length === 0) return ok('none is covered');
+    return warning(
+      `while this node is active, the shared data hides what it has mounted at ${listText(mounts)}`,
+      'copy the content into the shared data; then unmount it on both nodes, and remove it from /etc/fstab or disable its mount unit',
+    );
+  }),
+  check('data-holders', 'no process has to be ended to free the shared disk', (facts) => {
+    settingsOrSkip(facts);
+    const processes = valueOrSkip(facts.diskHolders);
+    if (processes.length === 0) return ok('no mount namespace holds it');
+    return warning(
+      holdersText(processes),
+      'end them first, or start them with slave mounts and without a bind of the shared data',
     );
   }),
   check('data-attachable', 'nothing keeps the paths from being attached here', (facts) => {

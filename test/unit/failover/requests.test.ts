@@ -27,6 +27,19 @@ test('there is a warning only for known requests of a node that will be stopped'
   for (const answer of [noRequests, undefined]) t.equal(await withAnswers(t, answer).requestsWarning(plan), undefined);
 });
 
+test('there is a warning for the processes that the node to be stopped has published', async (t) => {
+  const published = new Map([
+    ['mn1', ['sleep (700)']],
+    ['mn2', []],
+  ]);
+  const { holdersWarning } = t.mockRequire('../../../lib/failover/requests', {
+    '../../../lib/pacemaker/attribute-records': { readRecords: async () => published },
+  });
+  t.match(await holdersWarning(plan), /^on mn1, a move may end sleep \(700\), /);
+  for (const node of ['mn2', 'mn3']) t.equal(await holdersWarning({ stops: { node, isHere: false } }), undefined);
+  t.equal(await holdersWarning({}), undefined);
+});
+
 test('a wait that fails refuses the move, unless it is forced', async (t) => {
   const wait = (limitMs: number, force: boolean, ...answers: unknown[]) =>
     withAnswers(t, ...answers).waitForRequests(plan, limitMs, force, () => undefined);

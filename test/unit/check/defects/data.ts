@@ -114,6 +114,18 @@ export const dataDefects: readonly Defect[] = [
     }),
   },
   {
+    id: 'data-covered',
+    state: 'warning',
+    evidence: /hides what it has mounted at \/install\/post\/media/,
+    look: () => ({ coveredMounts: { known: ['/install/post/media'] } }),
+  },
+  {
+    id: 'data-holders',
+    state: 'warning',
+    evidence: /a move may end sleep \(700\)/,
+    look: () => ({ diskHolders: { known: ['sleep (700)'] } }),
+  },
+  {
     id: 'data-attachable',
     state: 'problem',
     evidence: /both there/,

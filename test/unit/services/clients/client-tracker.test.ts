@@ -19,3 +19,16 @@ test('publishing the running requests is retried after a failure', async (t) => 
   await trackRequests(stop.signal);
   t.equal(attempts, 3, 'retries stop after a success');
 });
+
+test('the holders of the disk are published when they change', async (t) => {
+  const rounds = [[], [], ['sleep (700)'], ['sleep (700)'], []];
+  const published: unknown[] = [];
+  const { trackDiskHolders } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
+    'node:timers/promises': { setTimeout: async () => rounds.length > 0 },
+    [`${lib}/host/storage/disk-holders`]: { endangeredProcesses: async () => rounds.shift() },
+    [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
+    [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
+  });
+  await trackDiskHolders('/shared', new AbortController().signal);
+  t.strictSame(published, [[], ['sleep (700)'], []]);
+});

@@ -1,0 +1,68 @@
+import { teardown, test } from 'tap';
+import type { LabNode } from '../lab';
+import { waitUntil } from '../lab/processes';
+import { Site } from './site';
+
+// Mount namespaces that hold a disk which the cluster mounts. conformance/disk-release has the kernel's side, and this file Pacemaker's.
+
+const limit = { timeoutMs: 300_000 };
+let site: Site;
+let mn1: LabNode;
+let mn2: LabNode;
+
+teardown(() => site?.lab.down());
+
+const runs = async (unit: string) => (await mn1.exec(['systemctl', 'is-active', '--quiet', unit])).code === 0;
+const holdersRun = async () => [await runs('idle'), await runs('covering')];
+const checkOn = async (node: LabNode) => (await node.exec(['xcatha-setup', 'check'], limit)).stdout;
+const settled = () => mn1.run(['crm_resource', '--wait', '--timeout=240s'], limit);
+
+test('a pair with --device reports neither holders nor covered mounts', async (t) => {
+  const words = ['--device', '/shared/disk', '--fstype', 'ext4', '--mount-options', 'loop', '--serve-at-once'];
+  site = await Site.fresh('holders', (line) => t.comment(line), { directory: '/srv/xcat', words });
+  [mn1, mn2] = site.lab.nodes;
+  // Containers have no loop device nodes.
+  const devices = 'mknod /dev/loop-control c 10 237; for n in $(seq 0 31); do mknod /dev/loop$n b 7 $n; done';
+  for (const node of site.lab.nodes) await node.run(['sh', '-ec', `${devices}; mkdir -p /srv/xcat`]);
+  await mn1.run(['sh', '-ec', 'mkfs.ext4 -q /shared/disk 2G; mount -o loop /shared/disk /srv/xcat']);
+  for (const name of ['mn1', 'mn2']) await site.setUp(name);
+  await site.waitActive(undefined, 300_000);
+  await mn1.run(['systemd-run', '--unit=sandboxed', '--property=PrivateTmp=yes', 'sleep', 'infinity']);
+  t.notMatch(await checkOn(mn1), /a move may end|shared data hides/);
+});
+
+test("check and a move's plan name the holders, and a mount that would be covered", async (t) => {
+  await mn1.run(['systemd-run', '--unit=idle', '--uid=nobody', 'unshare', '-Urm', 'sleep', 'infinity']);
+  const covering = 'mount -t tmpfs tmpfs /srv; exec sleep infinity';
+  await mn1.run(['systemd-run', '--unit=covering', 'unshare', '--mount', 'sh', '-c', covering]);
+  await mn2.run(['mount', '--mkdir', '--bind', '/usr/share/doc', '/install/post/media']);
+  const holder = /a move may end sleep \(\d+\)/;
+  t.match(await checkOn(mn1), holder);
+  t.match(await checkOn(mn2), /hides what it has mounted at \/install\/post\/media/);
+  const plans = (node: LabNode, direction: string) => async () =>
+    holder.test((await node.exec(['xcatha-failover', direction, '--dry-run'], limit)).stderr);
+  await waitUntil(plans(mn1, '--deactivate'), 120_000, 'the plan on mn1 names it');
+  await waitUntil(plans(mn2, '--activate'), 120_000, 'the plan on mn2 names it');
+});
+
+test('a restart in place ends no process, whether it is asked for or follows a failure', async (t) => {
+  await mn1.run(['crm_resource', '--restart', '--resource', 'xcat-shareddata'], limit);
+  await settled();
+  t.strictSame(await holdersRun(), [true, true]);
+  await mn1.run(['umount', '--lazy', '/tftpboot']);
+  const isAttached = async () => (await mn1.exec(['mountpoint', '--quiet', '/tftpboot'])).code === 0;
+  await waitUntil(isAttached, 240_000, 'xcat-shareddata has restarted');
+  await settled();
+  t.strictSame(await holdersRun(), [true, true]);
+  await mn1.run(['crm_resource', '--cleanup']);
+  await settled();
+});
+
+test('a move ends the holders and no other process, and fences no node', async (t) => {
+  await mn2.run(['xcatha-failover', '--activate'], limit);
+  t.strictSame(await holdersRun(), [false, false]);
+  t.ok(await runs('sandboxed'));
+  t.notMatch(await mn1.run(['sh', '-c', 'cat /proc/[0-9]*/mountinfo 2>/dev/null; true']), '/dev/loop');
+  t.equal(site.lab.fencings().length, 0);
+  t.match(await checkOn(mn2), /hides what it has mounted at \/install\/post\/media/);
+});

@@ -1,0 +1,14 @@
+import { join } from 'node:path';
+import tap from 'tap';
+import { ensurePrograms } from '../lab/prerequisites';
+
+const timeout = 900_000;
+
+// The stop can reach only the processes of this PID namespace. They, their mounts and the loop device end with it.
+tap.test('a stop frees the disk from other mount namespaces', { timeout }, async (t) => {
+  await ensurePrograms({ python3: 'python3', 'mkfs.ext4': 'e2fsprogs' }, (line) => t.comment(line));
+  const isolation = ['--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
+  // The shell reaps orphans.
+  const words = ['sh', '-c', '"$@"; exit', 'init', process.execPath, join(__dirname, 'disk-release/cases.js')];
+  await t.spawn('unshare', [...isolation, ...words], { timeout }, 'layouts');
+});

@@ -1,0 +1,199 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import tap, { type Test } from 'tap';
+import { identify } from '../../../lib/host/programs/processes';
+import { attach, detach } from '../../../lib/host/storage/attaching';
+import type { AttachMode } from '../../../lib/host/storage/attachment';
+import { endangeredProcesses } from '../../../lib/host/storage/disk-holders';
+import { readMounts } from '../../../lib/host/storage/mounts';
+import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
+import { coveredMounts } from '../../../lib/site/facts/host';
+import { forgetAttached } from '../../../lib/xcat/attached';
+import { Random } from '../../campaign/random';
+import * as host from './host';
+import { type Anchor, install, places, type Step, shared, tenant, top } from './host';
+import { randomTenant } from './layouts';
+
+// SEED=N runs the layouts from that seed on, and COUNT= says how many.
+
+tap.setTimeout(0);
+
+function test(title: string, body: (t: Test) => Promise<void>, mode: AttachMode = 'bind'): void {
+  tap.test(title, { timeout: 0 }, async (t) => {
+    await host.start(mode);
+    await body(t).finally(host.reset);
+  });
+}
+
+const runs = (pid: number) => identify(pid) !== undefined;
+const slave: Step[] = [['unshare'], ['make', 'slave', '/']];
+const own = (...kinds: string[]): Step[] => [
+  ['unshare', ...kinds],
+  ['make', 'private', '/'],
+];
+/** As systemd sets up PrivateTmp. */
+const service: Step[] = [...slave, ['mount', 'tmpfs', places[2]], ['make', 'shared', '/']];
+/** Older releases of systemd leave the former root, with its copies, below the new one. */
+const oldService: Step[] = [...slave, ['rbind', '/', places[2]], ['move', places[2]], ['make', 'shared', '/']];
+const rootless: Step[] = [['unshare', 'user']];
+
+async function started(t: Test, steps: readonly Step[], anchor?: Anchor): Promise<number> {
+  const { pid, failed } = await tenant(steps, anchor);
+  t.strictSame(failed, [], 'the namespace is built');
+  return pid;
+}
+
+/** The kernel drops the mounts of a namespace shortly after its last process. */
+async function isFreeAfterUnmount(): Promise<boolean> {
+  await host.unmountDisk();
+  return waitUntil(host.isFree, Deadline.in(10_000));
+}
+
+async function moves(t: Test, node?: string): Promise<string> {
+  const { code, reason, log } = await host.stop(node);
+  t.equal(code, 0, 'the stop succeeds', { reason, log });
+  t.ok(await isFreeAfterUnmount(), 'the disk is free', { log });
+  return log;
+}
+
+async function named(): Promise<string> {
+  return (await endangeredProcesses(shared)).join();
+}
+
+const cases: readonly (readonly [what: string, steps: Step[], isEnded: boolean, anchor?: Anchor])[] = [
+  ['a service with PrivateTmp', service, false],
+  ["a user's namespace that follows the host", rootless, false],
+  ["a user's namespace that follows a service", [...service, ['fork'], ...rootless], false],
+  ['a peer of the host', [['unshare']], false],
+  ["a slave's bind of the shared directory", [...slave, ['bind', shared, places[0]]], false],
+  ['a bind of another part of the disk', [...slave, ['bind', `${shared}/other`, places[0]]], false],
+  ["a user's own bind", [...rootless, ['bind', `${shared}/other`, places[0]]], false],
+  ['a mount inside a copy that follows', [...service, ['mount', 'tmpfs', `${shared}/other`]], false],
+  ['a private namespace with its own /proc', [...own('pid'), ['mount', 'proc', '/proc']], false],
+  ['a private namespace around a chroot', [...own(), ['chroot', places[0]]], false],
+  ['a container without programs', [...own(), ['rbind', top, places[0]], ['pivot', places[0]]], false],
+  ['the private namespace of a thread', own(), false, 'thread'],
+  ['a private namespace that a descriptor keeps', own(), false, 'descriptor'],
+  ["a user's private namespace", own('user'), true],
+  ['one that ignores SIGTERM', [...own('user'), ['ignore-term']], true],
+  ['one that is named like a daemon of the cluster', [...own('user'), ['name', 'corosync']], true],
+  ['one that a descriptor keeps', own('user'), true, 'descriptor'],
+  ['a process that works in its private copy', [...own(), ['chdir', shared]], true],
+  ['a private copy that another mount covers', [...own(), ['mount', 'tmpfs', `${top}/srv`]], true],
+];
+
+for (const [what, steps, isEnded, anchor] of cases) {
+  test(`the disk is freed from ${what}, which ${isEnded ? 'is named first, and ended' : 'goes on'}`, async (t) => {
+    const pid = await started(t, steps, anchor);
+    if (isEnded) t.match(await named(), `(${pid})`);
+    // Only the unmount shows whether the mounts of these two are locked.
+    else if (!/own bind|descriptor/.test(what)) t.equal(await named(), '');
+    const log = await moves(t);
+    t.equal(runs(pid), !isEnded);
+    if (isEnded) t.match(log, new RegExp(`ending .*\\(${pid}\\)`));
+  });
+}
+
+test('a namespace that only a mount in another namespace keeps is found', async (t) => {
+  await tenant([...slave, ['pin', host.newPin()]]);
+  await moves(t);
+});
+
+for (const mode of ['bind', 'symlink'] as const) {
+  test(
+    `the host's own mounts stay when an image build's binds of them are unmounted, by ${mode}`,
+    async (t) => {
+      const dev = places[0];
+      host.sh('mount', '-t', 'tmpfs', 'tmpfs', dev);
+      host.sh('mount', '--mkdir', '-t', 'tmpfs', 'tmpfs', `${dev}/pts`);
+      const innocent = await started(t, service);
+      host.sh('mount', '--mkdir', '--rbind', dev, `${install}/image/dev`);
+      host.sh('mount', '--mkdir', '--bind', `${shared}/other`, `${install}/image/data`);
+      await started(t, [['unshare'], ['make', 'private', shared], ['rbind', dev, `${shared}/other`]]);
+      await moves(t);
+      t.ok(readMounts().some(({ mountPoint }) => mountPoint === `${dev}/pts`));
+      t.ok(runs(innocent));
+    },
+    mode,
+  );
+}
+
+test('a stop fails rather than end a daemon of the cluster, also when it is repeated', async (t) => {
+  const pid = await started(t, [...own(), ['chdir', shared], ['name', 'pacemaker-attrd']]);
+  const busy = { code: 1, reason: new RegExp(`path-busy.*stays mounted.*pacemaker-attrd \\(${pid}\\)`) };
+  for (let turn = 0; turn < 2; turn++) t.match(await host.stop(undefined, 15_000), busy);
+  t.ok(runs(pid));
+});
+
+test('a restart in place ends no process, and leaves its mounts', async (t) => {
+  host.scheduleDiskOn('mn1');
+  const busy = await started(t, [...own(), ['chdir', shared]]);
+  const pids = [busy, await started(t, own('user')), await started(t, service)];
+  t.match(await host.stop('mn1'), { code: 0, log: new RegExp(`before the disk moves.*\\(${pids[1]}\\)`) });
+  for (const pid of pids) t.ok(existsSync(`/proc/${pid}/root${shared}/other`));
+  host.scheduleDiskOn('mn2');
+  // As after a start that has failed.
+  forgetAttached('data');
+  await moves(t, 'mn1');
+  t.strictSame(pids.map(runs), [false, false, true]);
+});
+
+test('the disk is freed if the scheduler cannot be asked', async (t) => {
+  host.scheduleDiskOn(undefined);
+  await started(t, own('user'));
+  await moves(t, 'mn1');
+});
+
+test('a stop waits out a pause of the disk, and lets a writer finish', async (t) => {
+  const script = 'trap "echo >finished; exit" TERM; echo; while :; do echo >>written; sleep 0.1; done';
+  await once(spawn('sh', ['-c', script], { cwd: install }).stdout, 'data');
+  host.sh('fsfreeze', '--freeze', shared);
+  const thawed = sleep(8000).then(() => host.sh('fsfreeze', '--unfreeze', shared));
+  t.match(await host.stop(), { code: 0 });
+  await thawed;
+  t.ok(existsSync(`${shared}/install/finished`));
+});
+
+for (const mode of ['bind', 'symlink'] as const) {
+  test(
+    `a mount below a path is named before and after the shared data covers it, by ${mode}`,
+    async (t) => {
+      const deadline = Deadline.in(120_000);
+      const attachment = { path: install, source: `${shared}/install` };
+      const covered = (directory?: string) => coveredMounts([attachment], directory, deadline);
+      await detach(attachment, deadline);
+      host.sh('mount', '--mkdir', '--bind', '/usr/share', `${install}/post/media`);
+      host.sh('mount', '--mkdir', '-t', 'proc', 'proc', `${install}/proc`);
+      rmSync(`${shared}/install/post`, { recursive: true, force: true });
+      mkdirSync(`${shared}/install/post/media`, { recursive: true });
+      for (const directory of [shared, undefined]) t.strictSame(await covered(directory), [`${install}/post/media`]);
+      await attach(attachment, mode, deadline);
+      t.strictSame(await covered(shared), [`${install}/post/media`]);
+      writeFileSync(`${shared}/install/post/media/file`, '');
+      t.strictSame(await covered(shared), [], 'not once its content has been copied');
+    },
+    mode,
+  );
+}
+
+const first = Number(process.env.SEED ?? 1);
+for (let seed = first; seed < first + Number(process.env.COUNT ?? 30); seed++) {
+  const random = new Random(`layout ${seed}`);
+  const layout = Array.from({ length: random.between(1, 3) }, () => randomTenant(random));
+  const hasImageBuild = random.next() < 0.3;
+  test(
+    `the disk is freed from the random layout ${seed}`,
+    async (t) => {
+      const innocent = [await started(t, seed % 2 ? service : oldService)];
+      if (hasImageBuild) host.sh('mount', '-t', 'proc', 'proc', `${install}/image/proc`);
+      innocent.push(await started(t, rootless));
+      for (const { steps, anchor } of layout) await tenant(steps, anchor);
+      await moves(t);
+      t.strictSame(innocent.map(runs), [true, true], 'namespaces that follow the host go on');
+      if (!t.passing()) t.comment(JSON.stringify({ hasImageBuild, layout }));
+    },
+    random.pick(['bind', 'symlink']),
+  );
+}

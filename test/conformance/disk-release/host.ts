@@ -1,0 +1,164 @@
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, constants, mkdirSync, openSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { agent } from '../../../agents/xcat-shareddata';
+import { allProcesses, identify, killProcess } from '../../../lib/host/programs/processes';
+import { setSelfCommand } from '../../../lib/host/programs/self';
+import { attach, withMountDetails } from '../../../lib/host/storage/attaching';
+import type { AttachMode } from '../../../lib/host/storage/attachment';
+import { readMounts } from '../../../lib/host/storage/mounts';
+import { Deadline } from '../../../lib/ocf/deadline';
+import { runAction } from '../../../lib/ocf/dispatch';
+import { forgetAttached, rememberAttached } from '../../../lib/xcat/attached';
+import { waitUntil } from '../../lab/processes';
+import { sourceTree } from '../../unit/support';
+
+// This process's mount namespace plays a host that has the shared disk mounted.
+
+if (process.ppid !== 1 || allProcesses().length !== 2) throw new Error('this needs a PID namespace of its own');
+
+export const top = '/run/host';
+export const shared = `${top}/srv/shared`;
+export const install = `${top}/install`;
+/** Empty directories on the local disk. */
+export const places = [`${top}/mnt/a`, `${top}/mnt/b c`, `${top}/opt`];
+export const pins = `${top}/pins`;
+
+export const sh = (program: string, ...args: string[]) => execFileSync(program, args, { encoding: 'utf8' }).trim();
+
+setSelfCommand([process.execPath, join(__dirname, '../../../xcatha.js')]);
+sh('mount', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', '/run');
+// As systemd does. The peer groups are new, so nothing reaches the machine.
+sh('mount', '--make-rshared', '/');
+sh('mkfs.ext4', '-q', '/run/disk', '16M');
+export const device = sh('losetup', '--find', '--show', '/run/disk');
+// The open file keeps the detached loop device until this process exits.
+openSync(device, 'r');
+sh('losetup', '--detach', device);
+
+/** The kernel's verdict: nothing has the disk mounted. */
+export function isFree(): boolean {
+  try {
+    closeSync(openSync(device, constants.O_RDONLY | constants.O_EXCL));
+    return true;
+  } catch (error) {
+    if (error.code === 'EBUSY') return false;
+    throw error;
+  }
+}
+
+/** Mounts the disk, and attaches /install as a start does. */
+export async function start(mode: AttachMode): Promise<void> {
+  sh('mount', '--mkdir', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', top);
+  for (const path of [shared, install, pins, ...places]) mkdirSync(path, { recursive: true });
+  sh('mount', '--make-private', '-t', 'tmpfs', 'tmpfs', pins);
+  sh('mount', device, shared);
+  for (const name of ['install/image/proc', 'other']) mkdirSync(join(shared, name), { recursive: true });
+  const attachments = withMountDetails([{ path: install, source: `${shared}/install` }], mode);
+  rememberAttached('data', { directory: shared, attachments });
+  await attach(attachments[0], mode, Deadline.in(120_000));
+}
+
+/** Runs the agent's stop, as Pacemaker does if a `node` is given. */
+export async function stop(node?: string, timeoutMs = 300_000) {
+  const env = {
+    OCF_RESOURCE_INSTANCE: 'data',
+    OCF_RESKEY_directory: shared,
+    OCF_RESKEY_links: install,
+    OCF_RESKEY_CRM_meta_timeout: String(timeoutMs),
+    OCF_RESKEY_CRM_meta_on_node: node,
+    HA_LOGFILE: '/run/log',
+  };
+  writeFileSync('/run/log', '');
+  let reason = '';
+  const stderr = (text: string) => {
+    reason += text;
+  };
+  const code = await runAction(agent, 'stop', { env, release: 'test', uid: 0, stdout: () => undefined, stderr });
+  return { code, reason, log: readFileSync('/run/log', 'utf8') };
+}
+
+const others = () => allProcesses().filter((pid) => pid !== 1 && pid !== process.pid && identify(pid));
+
+/** Unmounts the disk as the Filesystem agent does: with what is mounted in it and its bind mounts, killing its users if it is busy. */
+export async function unmountDisk(): Promise<void> {
+  const { rdev } = statSync(device);
+  const isUser = (pid: number) =>
+    ['cwd', 'root'].some((link) =>
+      spawnSync('sh', ['-c', `stat -Lc %d /proc/${pid}/task/*/${link}`], { encoding: 'utf8' })
+        .stdout.split('\n')
+        .includes(String(rdev)),
+    );
+  const isUnmounted = () => {
+    const last = readMounts().findLast(({ source }) => source === device);
+    if (!last) return true;
+    if (spawnSync('umount', ['--recursive', last.mountPoint]).status !== 0)
+      for (const pid of others().filter(isUser)) killProcess(pid);
+    return false;
+  };
+  await waitUntil(isUnmounted, 60_000, 'the host has unmounted the disk');
+}
+
+/** Ends all other processes of this PID namespace, and removes the mounts. */
+export async function reset(): Promise<void> {
+  const haveEnded = () => others().map((pid) => killProcess(pid)).length === 0;
+  await waitUntil(haveEnded, 120_000, 'the tenants have ended');
+  forgetAttached('data');
+  sh('umount', '--lazy', top);
+  await waitUntil(isFree, 120_000, 'the disk is free');
+}
+
+/** A step of tenant.py. */
+export type Step = readonly string[];
+/** What keeps a namespace alive. */
+export type Anchor = 'process' | 'thread' | 'mount' | 'descriptor' | 'open mount';
+
+let pinCount = 0;
+
+export function newPin(): string {
+  const path = `${pins}/${pinCount++}`;
+  writeFileSync(path, '');
+  return path;
+}
+
+/** Builds a mount namespace. Returns the process that keeps it, if any, and the steps that the kernel has refused. */
+export async function tenant(steps: readonly Step[], anchor: Anchor = 'process') {
+  const script = join(sourceTree, 'test/conformance/disk-release/tenant.py');
+  const child = spawn('/usr/bin/python3', ['-IS', script, JSON.stringify(steps), anchor], {
+    cwd: '/',
+    detached: true,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const { thread, failed } = JSON.parse(String(await once(child.stdout, 'data')));
+  if (anchor === 'process' || anchor === 'thread') return { pid: anchor === 'thread' ? child.pid : thread, failed };
+  let file = `/proc/${thread}/ns/mnt`;
+  if (anchor !== 'descriptor') {
+    const pin = newPin();
+    if (spawnSync('mount', ['--bind', file, pin]).status === 0) file = pin;
+    else failed.push('the pin');
+  }
+  let pid: number | undefined;
+  if (anchor !== 'mount') {
+    const descriptor = openSync(file, 'r');
+    pid = spawn('sleep', ['infinity'], { cwd: '/', stdio: [descriptor, 'ignore', 'ignore'] }).pid;
+    closeSync(descriptor);
+  }
+  killProcess(-child.pid);
+  await waitUntil(() => !identify(thread) && !identify(child.pid), 120_000, 'the tenant has ended');
+  return { pid, failed };
+}
+
+/** Installs stand-ins for Pacemaker's tools, by which the scheduler leaves the disk on `node`. Without a node they fail. */
+export function scheduleDiskOn(node: string | undefined): void {
+  const directory = `<instance_attributes id="i"><nvpair name="directory" value="${shared}"/></instance_attributes>`;
+  const resources = `<resources><primitive id="fs-xcat" type="Filesystem">${directory}</primitive></resources>`;
+  const cib = `<cib><configuration>${resources}<constraints/></configuration><status/></cib>`;
+  const status = `<resources><resource id="fs-xcat" role="Started"><node name="${node}"/></resource></resources>`;
+  const report = `<r><cluster_status>${status}</cluster_status><revised_cluster_status>${status}</revised_cluster_status></r>`;
+  const scripts = { cibadmin: `echo '${cib}'`, crm_simulate: `cat >"\${4#*=}"; echo '${report}'` };
+  if (!readMounts().some(({ mountPoint }) => mountPoint === '/usr/local/sbin'))
+    sh('mount', '-t', 'tmpfs', 'tmpfs', '/usr/local/sbin');
+  for (const [name, text] of Object.entries(scripts))
+    writeFileSync(`/usr/local/sbin/${name}`, `#!/bin/sh\n${node ? text : 'exit 1'}\n`, { mode: 0o755 });
+}
