@@ -8,6 +8,8 @@ test('publishing the running requests is retried after a failure', async (t) => 
   let rounds = 0;
   const { trackRequests } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => ++rounds < 5 },
+    // A lab on this machine may be running xCAT requests.
+    [`${lib}/host/programs/processes`]: { findProcesses: () => [], withoutChildren: () => [] },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/node-attributes`]: {
       nodeAttributes: {},
