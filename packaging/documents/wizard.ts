@@ -67,21 +67,14 @@ function parameterLines(option: (typeof asked)[number] | typeof storage, row: Pa
   ];
 }
 
-/**
- * Wraps the optional parts in conditional sections: each optional parameter, a `params` clause with only such a parameter, and the storage
- * lines.
- */
+/** Wraps the optional parts in conditional sections: each optional parameter, and the storage lines. */
 function withOptionalSections(text: string): string {
   const unquoted = text.replace(/"(\{\{[\w-]+\}\})"/g, '$1');
   const parameters = unquoted.replace(/ (\w+)=\{\{([\w-]+)\}\}/g, (setting, _parameter, name: string) =>
     isNeeded(name) ? setting : `{{#${name}}}${setting}{{/${name}}}`,
   );
-  const alone = parameters.replace(
-    /params(\{\{#[\w-]+\}\})( .*\{\{\/[\w-]+\}\} \\)$/gm,
-    (line, opening, rest: string) => ([...rest.matchAll(/\w+=/g)].length > 1 ? line : `${opening}params${rest}`),
-  );
   const about = new RegExp(`((?:^.*\\{\\{${storage}\\}\\}.*\\n)+)`, 'm');
-  return alone.replace(about, `{{#${storage}}}\n$1{{/${storage}}}\n`);
+  return parameters.replace(about, `{{#${storage}}}\n$1{{/${storage}}}\n`);
 }
 
 function isNeeded(name: string): boolean {

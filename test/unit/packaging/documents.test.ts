@@ -84,7 +84,7 @@ test('the example configuration file has every key, all commented out', async (t
 test('the wizard has the output of generate, with placeholders for its parameters', async (t) => {
   const text = wizard(join(sourceTree, 'crm-templates'));
   t.match(text, /- name: vip\n(.*\n)* {4}required: true\n {4}type: ip_address\n/);
-  t.match(text, 'ip={{vip}}{{#nic}} nic={{nic}}{{/nic}}\n');
-  t.match(text, '{{#database}}params database={{database}}{{/database}}\n');
+  t.match(text, 'ip={{vip}}{{#nic}} nic={{nic}}{{/nic}} stall_timeout=120s\n');
+  t.match(text, 'params{{#database}} database={{database}}{{/database}} stall_timeout=120s\n');
   t.match(text, /\{\{#after\}\}\n +order .* \{\{after\}\}:start g-xcat:start\n +colocation .*\n +\{\{\/after\}\}/);
 });
