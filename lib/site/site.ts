@@ -87,46 +87,52 @@ export type Role = 'active' | 'passive' | 'plain';
 export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
   /** Undefined: no cluster software on this node. */
   const cluster = fact(() => (isInstalled('cibadmin') ? queryCluster({ deadline }) : undefined));
+  const knownCluster = async () => valueIfKnown(await cluster());
+  const knownCib = async () => (await knownCluster())?.cib;
   const ownSet = fact(readLocalSet);
   /** The data set that this node belongs to. */
   const localSet = once(async () => valueIfKnown(await ownSet()));
   /** Taken from the cluster or, if that does not answer, from what was attached here since boot. */
   const role = once(async (): Promise<Role> => {
-    const here = valueIfKnown(await cluster());
+    const here = await knownCluster();
     const resources = here?.situation.resources ?? [];
     const isHere = resources.some(({ nodes }) => nodes.includes(here?.node ?? ''));
     if (resources.length > 0 ? isHere : attachedSet() !== undefined) return 'active';
     return (await localSet()) === undefined ? 'plain' : 'passive';
   });
+  const isActiveHere = async () => (await role()) === 'active';
   /** What the management node is set up with. Undefined where neither the cluster nor this node has any. */
-  const registered = once(async () =>
-    request ? requestedSettings(request) : configuredSettings(valueIfKnown(await cluster())?.cib),
-  );
+  const registered = once(async () => (request ? requestedSettings(request) : configuredSettings(await knownCib())));
   /** Like `registered`, but undefined on a node that was never set up and that the group is banned from. */
   const settings = once(async () => {
-    const here = valueIfKnown(await cluster());
+    const here = await knownCluster();
     const isBarred = here && findConstraint(here.cib, `${locationPrefix}${here.node}`) !== undefined;
     return !request && isBarred && (await role()) === 'plain' ? undefined : registered();
   });
+  const engine = async () => (await settings())?.database ?? 'sqlite';
   /** What the fence agents and SBD's disks say of the cluster's devices. */
   const fenceTraits = fact(async () => {
-    const cib = valueIfKnown(await cluster())?.cib;
+    const cib = await knownCib();
     return cib ? inspectDevices(cib) : {};
   });
   const addresses = fact(() => heldAddresses(deadline));
   const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
 
   const { ofSetup, ofXcat, ofData } = factWrappers({ cluster, role, settings, storage });
+  /** Like `ofSetup`, for a list that is empty unless this node is active. */
+  const listOnActive = <T>(gather: (settings: Settings) => Promise<T[]>) =>
+    ofSetup(async (own) => ((await isActiveHere()) ? gather(own) : []));
 
   /** Also available on the passive node, which cannot read the tables. */
   const siteTable = ofXcat((_, directory) => siteSettings(directory, deadline));
+  const hasExternalDns = async () => valueIfKnown(await siteTable())?.externalDns ?? false;
   const tables = ofXcat(() => tableFacts(deadline));
   const fileTables = once(async () => {
     const rows: Partial<Record<string, readonly Row[]>> = valueOrSkip(await tables());
     return readFileTables(async (table) => rows[table] ?? readTable(table, deadline));
   });
   const addressing = ofSetup(async (own) => {
-    const here = valueIfKnown(await cluster());
+    const here = await knownCluster();
     const records = (valueIfKnown(await storage())?.records ?? []).filter(
       ({ node }) => here?.clusterNodes.includes(node) ?? true,
     );
@@ -160,7 +166,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     fenceTraits,
     /** What would happen if the active node were lost. Undefined if no node is active. */
     forecast: once(async () => {
-      const here = valueIfKnown(await cluster());
+      const here = await knownCluster();
       return here && forecastLoss(here, deadline, fenceTraits());
     }),
     /** corosync.conf; undefined where there is none. */
@@ -182,7 +188,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     addresses,
     /** The hardware address of another host that answers for the virtual address; undefined: none, or not looked for. */
     otherHolder: ofSetup(async (own) =>
-      host.otherHolder(own, (await role()) === 'active', valueIfKnown(await cluster())?.situation, deadline),
+      host.otherHolder(own, await isActiveHere(), (await knownCluster())?.situation, deadline),
     ),
     /** This node's local users and groups. */
     accounts: fact(localAccounts),
@@ -193,29 +199,21 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     }),
     /** Files of this node that would bring the virtual address up at boot. */
     persistent: ofSetup(({ ip }) => host.filesWithAddress(ip)),
-    names: fact(async () => host.nameFacts((await role()) === 'active' ? await settings() : undefined)),
+    names: fact(async () => host.nameFacts((await isActiveHere()) ? await settings() : undefined)),
     resolving: ofSetup(async ({ ip }) =>
-      (await role()) === 'active'
+      (await isActiveHere())
         ? resolvingFacts(ip, valueOrSkip(await siteTable()), valueOrSkip(await addresses()), deadline)
         : undefined,
     ),
-    units: fact(async () => host.unitFacts((await settings())?.database ?? 'sqlite', deadline)),
+    units: fact(async () => host.unitFacts(await engine(), deadline)),
     externalDns: ofData(
       async (_, directory) => directory !== undefined && valueOrSkip(await siteTable()).externalDns === true,
     ),
-    starters: fact(async () =>
-      registeredStarterFacts((await settings())?.database ?? 'sqlite', valueIfKnown(await cluster())?.cib, deadline),
-    ),
+    starters: fact(async () => registeredStarterFacts(await engine(), await knownCib(), deadline)),
     services: fact(host.serviceFacts),
-    roleServices: ofXcat(async (_, directory) => roleServiceFacts(valueIfKnown(await cluster()), directory, deadline)),
+    roleServices: ofXcat(async (_, directory) => roleServiceFacts(await knownCluster(), directory, deadline)),
     flushing: fact(flushingFacts),
-    namedVariants: fact(async () =>
-      namedVariantsInUse(
-        valueIfKnown(await cluster())?.cib,
-        async () => valueIfKnown(await siteTable())?.externalDns ?? false,
-        deadline,
-      ),
-    ),
+    namedVariants: fact(async () => namedVariantsInUse(await knownCib(), hasExternalDns, deadline)),
     time: fact(() => host.timeFacts(deadline)),
     room: fact(() => host.localRoom(deadline)),
     tools: fact(toolFacts),
@@ -229,20 +227,18 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     cfgloc: ofData(async (_, directory) => parseCfgloc(await cfglocText(directory, deadline))),
     databaseAnswer: ofData((database, directory) => databaseAnswer(database, directory, deadline)),
     /** The database clients that lack access. Collected on the active node only. */
-    withoutAccess: ofXcat(async (database) =>
-      (await role()) === 'active' ? clientsWithoutAccess(database, deadline) : [],
-    ),
+    withoutAccess: ofXcat(async (database) => ((await isActiveHere()) ? clientsWithoutAccess(database, deadline) : [])),
     /** Why the database server of this node cannot work on the shared data; undefined: it can. */
     databaseMisfit: ofData((database, directory) =>
       directory === undefined ? undefined : databaseMisfit(database, directory, deadline),
     ),
     mariadbUpgrade: ofData(async (database) =>
-      database === 'mariadb' && (await role()) === 'active'
+      database === 'mariadb' && (await isActiveHere())
         ? pendingUpgrade(serverPathsOf(database).data, { ...databaseContext(), deadline })
         : undefined,
     ),
     databaseFilesOutside: ofData(async (_, directory) =>
-      databaseFilesOutside(await settings(), directory, (await role()) === 'active', deadline),
+      databaseFilesOutside(await settings(), directory, await isActiveHere(), deadline),
     ),
     xcatd: ofXcat(() => {
       requireXcatd();
@@ -250,34 +246,26 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     }),
     tables,
     addressing,
-    misanswered: ofSetup(async (own) => {
-      if ((await role()) !== 'active') return [];
-      return misansweredAddresses(
-        valueOrSkip(await tables()).site,
-        virtualAddressesOf(own).map(({ ip }) => ip),
-      );
+    misanswered: listOnActive(async (own) => {
+      const virtual = virtualAddressesOf(own).map(({ ip }) => ip);
+      return misansweredAddresses(valueOrSkip(await tables()).site, virtual);
     }),
     /** What the xcatd of each service node answers. With SQLite none can use the database, and none is asked. */
-    serviceNodes: ofSetup(async (own) => {
-      if ((await role()) !== 'active' || own.database === 'sqlite') return [];
+    serviceNodes: listOnActive(async (own) => {
+      if (own.database === 'sqlite') return [];
       const { xcatdPort } = siteOf(valueOrSkip(await tables()).site);
       const virtual = virtualAddressesOf(own).map(({ ip }) => ip);
       const nodes = await locateServiceNodes(virtual, deadline);
       return Promise.all(nodes.map((node) => askServiceNode(node, xcatdPort, virtual)));
     }),
     /** The boot files that name a single host. */
-    bootFiles: ofSetup(async ({ attachments }) => {
-      if ((await role()) !== 'active') return [];
-      const shared = attachments.map(({ path }) => path);
-      return findBootFiles(
-        bootFilePaths(valueOrSkip(await tables()), shared),
-        valueOrSkip(await addressing()).exchange,
-        deadline,
-      );
+    bootFiles: listOnActive(async (own) => {
+      const shared = own.attachments.map(({ path }) => path);
+      const paths = bootFilePaths(valueOrSkip(await tables()), shared);
+      return findBootFiles(paths, valueOrSkip(await addressing()).exchange, deadline);
     }),
-    deadAddresses: ofSetup(async (own) => {
-      if ((await role()) !== 'active') return [];
-      const cib = valueIfKnown(await cluster())?.cib;
+    deadAddresses: listOnActive(async (own) => {
+      const cib = await knownCib();
       const site = {
         tables: valueOrSkip(await tables()),
         addressing: valueOrSkip(await addressing()),
@@ -290,27 +278,21 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     }),
     /** The interfaces of all nodes; undefined where the virtual address is not started. */
     placement: ofXcat(async (_, directory) =>
-      directory === undefined ? undefined : activePlacement(valueIfKnown(await cluster())?.node, directory, deadline),
+      directory === undefined ? undefined : activePlacement((await knownCluster())?.node, directory, deadline),
     ),
     dhcp: ofXcat(async (_, directory) =>
-      directory !== undefined && (await role()) === 'active' ? runningDhcp(directory, deadline) : undefined,
+      directory !== undefined && (await isActiveHere()) ? runningDhcp(directory, deadline) : undefined,
     ),
-    outside: ofSetup(async ({ directory, attachments }) => {
-      if ((await role()) !== 'active') return [];
+    outside: listOnActive(async ({ directory, attachments }) => {
       const rows = await fileTables();
       const paths = attachments.map(({ path }) => path);
-      const shared = { directory, paths, isAttached: true, cib: valueIfKnown(await cluster())?.cib };
+      const shared = { directory, paths, isAttached: true, cib: await knownCib() };
       const places = await outsidePlaces(await usedPlaces(async (table) => rows[table] ?? []), shared, deadline);
       return withFiles(places, hostFiles(rows, shared).named);
     }),
     /** The files that tables and boot files name, and that do not exist. */
-    missingFiles: ofSetup(async ({ directory }) => {
-      if ((await role()) !== 'active') return [];
-      return missingFiles(await fileTables(), directory, deadline);
-    }),
-    unfinishedImages: ofSetup(async ({ directory }) =>
-      (await role()) === 'active' ? unfinishedImages(await fileTables(), directory) : [],
-    ),
+    missingFiles: listOnActive(async ({ directory }) => missingFiles(await fileTables(), directory, deadline)),
+    unfinishedImages: listOnActive(async ({ directory }) => unfinishedImages(await fileTables(), directory)),
     certificates: ofData(async (_, directory) =>
       certificateFacts(directory, deadline, directory && valueIfKnown(await siteTable())?.configDirectory),
     ),
@@ -322,16 +304,13 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
       return missingKeaDdns(deadline);
     }),
     packagedFiles: ofXcat(async (_, directory) => {
-      if (directory === undefined || (await role()) !== 'active') throw new NotApplicable(notActive);
+      if (directory === undefined || !(await isActiveHere())) throw new NotApplicable(notActive);
       return packagedFileFacts(directory, deadline);
     }),
     /** Packages of the cluster and the database that may be upgraded at any time. */
     unattended: fact(async () => {
       const servers = { sqlite: [], postgresql: ['postgresql'], mariadb: ['mariadb'] };
-      return upgradedUnattended(
-        ['corosync', 'pacemaker', ...servers[(await settings())?.database ?? 'sqlite']],
-        deadline,
-      );
+      return upgradedUnattended(['corosync', 'pacemaker', ...servers[await engine()]], deadline);
     }),
     ssh: ofSetup(() => sshState(deadline)),
     dumps: fact(host.backupJobFiles),
@@ -512,6 +491,12 @@ export function isActive(facts: Facts): boolean {
 
 export function requireActive(facts: Facts): void {
   if (!isActive(facts)) throw new NotApplicable(notActive);
+}
+
+/** Skips the check unless this node is active, and xcatd has returned the tables. */
+export function requireTables(facts: Facts): void {
+  requireActive(facts);
+  if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
 }
 
 /** Skips the check during an unfinished set-up, which setup-finished reports. */

@@ -7,7 +7,7 @@ import { missingAdvice, missingLines } from '../../xcat/files/missing';
 import { listingsDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import { groupedBy } from '../../xcat/references/change';
-import { type Fact, NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { type Fact, valueIfKnown, valueOrSkip } from '../fact';
 import { type HostFiles, type OutsidePlace, withFiles } from '../facts/unshared-paths';
 import { type Finding, listText, mergeFindings, ok, problem, sampleText, warning } from '../finding';
 import {
@@ -17,8 +17,8 @@ import {
   isActive,
   isCopiedBack,
   isMountedElsewhere,
-  requireActive,
   requireFinished,
+  requireTables,
   settingsOrSkip,
   storageOrSkip,
 } from '../site';
@@ -32,11 +32,8 @@ export function holdersText(processes: readonly string[]): string {
 /** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
 export const dataChecks: readonly Check[] = [
   check('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
-    if (
-      facts.localSet === undefined &&
-      isMountedElsewhere(facts) &&
-      valueIfKnown(facts.cluster)?.situation.resources.length
-    ) {
+    const isRegistered = valueIfKnown(facts.cluster)?.situation.resources.length;
+    if (facts.localSet === undefined && isMountedElsewhere(facts) && isRegistered) {
       requireFinished(facts);
       return problem('this node belongs to no data set, and the group may run on it', 'run xcatha-setup here');
     }
@@ -84,7 +81,8 @@ export const dataChecks: readonly Check[] = [
     settingsOrSkip(facts);
     const newer = valueOrSkip(facts.paths).flatMap((path) => path.newer);
     const uncollected = valueOrSkip(facts.paths).flatMap((path) => path.uncollected ?? []);
-    const findings = [
+    return mergeFindings(
+      ok('no directory NAME.xcatha-newer'),
       newer.length > 0 &&
         warning(
           `${newer.join(', ')}: came into the place of a link to the shared data, and is not in it`,
@@ -95,15 +93,14 @@ export const dataChecks: readonly Check[] = [
           `written on this node during the set-up, and not in the shared data: ${uncollected.join(', ')}`,
           `run xcatha-setup here while this node is active; to do without these files, delete ${listingsDirectory}`,
         ),
-    ].flatMap((finding) => finding || []);
-    return findings.length > 0 ? mergeFindings(...findings) : ok('no directory NAME.xcatha-newer');
+    );
   }),
   check('data-retired', 'every host has the current data of the retired shares', (facts) => {
     const cib = valueIfKnown(facts.cluster)?.cib;
     const outdated = Object.entries(cib ? outdatedPaths(cib) : {}).map(([node, shares]) =>
       warning(`${node} still has its old content of ${listText(shares)}`, `run ${retireCommand({ shares })} there`),
     );
-    return outdated.length > 0 ? mergeFindings(...outdated) : ok('no host is waiting for any');
+    return mergeFindings(ok('no host is waiting for any'), ...outdated);
   }),
   check('data-mounts', 'nothing has been left mounted below the paths', (facts) => {
     settingsOrSkip(facts);
@@ -140,13 +137,11 @@ export const dataChecks: readonly Check[] = [
     return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
   }),
   check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (facts) => {
-    requireActive(facts);
-    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    requireTables(facts);
     return outsideFinding(valueOrSkip(facts.outside), settingsOrSkip(facts)) ?? ok('nothing leads elsewhere');
   }),
   check('data-missing', 'the files that images, tables and boot files name exist', (facts) => {
-    requireActive(facts);
-    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    requireTables(facts);
     const lines = missingLines(valueOrSkip(facts.missingFiles));
     return mergeFindings(
       lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice),

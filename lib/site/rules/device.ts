@@ -4,18 +4,14 @@ import { shellWord } from '../../host/programs/shell-word';
 import { type Cib, filesystemResources, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { NotApplicable } from '../fact';
 import { type Finding, mergeFindings, ok, problem } from '../finding';
-import { type Check, check, registeredCluster, settingsOrSkip } from '../site';
+import { check, registeredCluster, settingsOrSkip } from '../site';
 
 /** A Filesystem resource whose device is a tag (LABEL=, UUID=) runs only as long as the manual mount lasts, and cannot start again. */
-export const deviceCheck: Check = check(
-  'group-device',
-  'the Filesystem resource names its device by a path',
-  (facts) => {
-    const resources = filesystemResources(registeredCluster(facts).cib, settingsOrSkip(facts).directory);
-    if (resources.length === 0) throw new NotApplicable('the cluster does not mount the directory');
-    return mergeFindings(...resources.map(deviceFinding));
-  },
-);
+export const deviceCheck = check('group-device', 'the Filesystem resource names its device by a path', (facts) => {
+  const resources = filesystemResources(registeredCluster(facts).cib, settingsOrSkip(facts).directory);
+  if (resources.length === 0) throw new NotApplicable('the cluster does not mount the directory');
+  return mergeFindings(...resources.map(deviceFinding));
+});
 
 function deviceFinding(resource: XmlElement): Finding {
   const tagged = taggedDevice(resource);

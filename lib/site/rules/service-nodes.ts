@@ -1,16 +1,15 @@
 import { commandText, groupedBy } from '../../xcat/references/change';
 import { bypassingNetworks } from '../../xcat/references/service-nodes';
 import { xcatmasterKeyword } from '../../xcat/tables';
-import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { valueOrSkip } from '../fact';
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../finding';
-import { type Check, check, type Facts, requireActive } from '../site';
+import { type Check, check, type Facts, requireTables } from '../site';
 
 export const serviceNodeCheck: Check = check(
   'service-nodes',
   'service nodes use the database at a virtual address, and boot their own nodes',
   (facts) => {
-    requireActive(facts);
-    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    requireTables(facts);
     return mergeFindings(answersFinding(facts), ...tftpFindings(facts));
   },
 );

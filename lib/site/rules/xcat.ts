@@ -6,10 +6,10 @@ import { commandText } from '../../xcat/references/change';
 import { corrections, uncorrectable } from '../../xcat/references/corrections';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
-import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { valueIfKnown, valueOrSkip } from '../fact';
 import type { Tables } from '../facts/xcat';
 import { type Finding, listText, mergeFindings, ok, problem, sampleText, warning } from '../finding';
-import { type Check, check, type Facts, requireActive, settingsOrSkip } from '../site';
+import { type Check, check, type Facts, requireActive, requireTables, settingsOrSkip } from '../site';
 
 /** A finding names only this many rows, since a table may have thousands. */
 const shownRows = 5;
@@ -39,8 +39,7 @@ export const xcatChecks: readonly Check[] = [
     mergeFindings(attributesFinding(facts), uncorrectableFinding(facts), oneHostFinding(facts)),
   ),
   check('boot-files', 'no boot or installation file names a single host', (facts) => {
-    requireActive(facts);
-    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    requireTables(facts);
     const files = valueOrSkip(facts.bootFiles);
     if (files.length === 0) return ok('none does');
     return warning(
@@ -49,8 +48,7 @@ export const xcatChecks: readonly Check[] = [
     );
   }),
   check('dead-addresses', 'no table or file names a former address of the management node', (facts) => {
-    requireActive(facts);
-    if (!valueIfKnown(facts.tables)) throw new NotApplicable('the tables cannot be read, see xcatd-answers');
+    requireTables(facts);
     const findings = valueOrSkip(facts.deadAddresses).map(({ ip, namedBy }) =>
       warning(
         `no host has ${ip}, which is named by ${sampleText(namedBy)}`,
