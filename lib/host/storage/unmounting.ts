@@ -45,7 +45,7 @@ export async function runPatiently(
   deadline: Deadline,
   route: Route = [],
 ): Promise<CommandResult> {
-  const result = await run(...through(route, words), { timeoutMs: patience(deadline).limit(Number.POSITIVE_INFINITY) });
+  const result = await run(...through(route, words), { deadline: patience(deadline), timeoutMs: deadline.remaining() });
   hasWaitedInVain ||= result.timedOut;
   return result;
 }
