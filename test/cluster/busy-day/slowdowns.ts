@@ -50,10 +50,9 @@ export function waitsForLock({ cause, timing, reported, waiting }: Lock): Row {
       await reports(t, scene.node, reported);
       const waited = sleep((timing.stall + timing.deepInterval) * 1000, 'waits');
       t.equal(await Promise.race([waited, waiter]), 'waits', 'the command waits for longer than the limit');
-      const status = await reports(t, scene.node, /pg_terminate_backend/);
-      const printed = /^.*pg_terminate_backend.*$/m.exec(status)?.[0];
-      if (!printed) return;
-      t.hasStrict(await shell(scene.node, printed), { code: 0 }, `the printed command succeeds: ${printed.trim()}`);
+      const command = /^ *runuser .*pg_terminate_backend.*$/m;
+      const printed = command.exec(await reports(t, scene.node, command))?.[0] ?? 'false';
+      if (!t.hasStrict(await shell(scene.node, printed), { code: 0 }, 'the printed command succeeds')) return;
       t.hasStrict(await waiter, { code: 0 }, 'the command that waited succeeds');
     });
 }
