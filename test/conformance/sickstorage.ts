@@ -55,16 +55,19 @@ export class SickStorage {
 }
 
 /**
- * The processes that are in uninterruptible sleep in several consecutive samples; healthy disks cause that briefly too. Lists names only,
- * because reading the arguments of a process that waits for a mapped file can block.
+ * The processes that are in uninterruptible sleep in several consecutive samples; healthy disks cause that briefly too. A child that an
+ * agent has left waiting also counts: FUSE shows it in that state only after a fatal signal. Lists names only, because reading the
+ * arguments of a process that waits for a mapped file can block.
  */
 export async function stuckProcesses(node: LabNode): Promise<string[]> {
+  const records = await node.exec(['sh', '-c', 'cat /run/resource-agents/xcatha/storage+*.json']);
+  const isLeftWaiting = (line: string) => /^S/.test(line) && records.stdout.includes(`"pid":${line.split(/ +/)[1]},`);
   let stuck: string[] | undefined;
   for (let look = 0; look < 4 && stuck?.length !== 0; look++) {
     if (stuck) await new Promise((resolve) => setTimeout(resolve, 200));
     const listed = (await node.run(['ps', '-eo', 'stat=,pid=,comm=']))
       .split('\n')
-      .filter((line) => line.startsWith('D'));
+      .filter((line) => line.startsWith('D') || isLeftWaiting(line));
     stuck = stuck?.filter((line) => listed.includes(line)) ?? listed;
   }
   return stuck ?? [];
