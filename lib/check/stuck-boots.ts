@@ -128,10 +128,11 @@ function stuckBootFindings({ nodes, backAt, isRecent }: StuckBoots): Finding[] {
   ];
 }
 
-/** A node that has advanced since may be running jobs. */
+/** A node that has advanced since, or whose report was lost, may be running jobs. */
 function resetCommand(range: string): Command {
-  const isStuck = `! nodels ${range} nodelist.status | grep -qvE ': (${shortStatuses.join('|')})$'`;
-  return guarded(isStuck, `rpower ${range} boot`, 'some have advanced, see xcatha-setup status');
+  const ask = `status=$(nodels ${range} nodelist.status) && ports=$(nodestat ${range})`;
+  const isStuck = `! echo "$status" | grep -qvE ': (${shortStatuses.join('|')})$' && ! echo "$ports" | grep sshd`;
+  return guarded(`${ask} && ${isStuck}`, `rpower ${range} boot`, 'some have advanced, see xcatha-setup status');
 }
 
 function commandsFor(nodes: readonly StuckNode[], commandFor: (range: string) => Command): Remedy {

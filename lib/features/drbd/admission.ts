@@ -142,8 +142,12 @@ export function signatureProblem(
   const isSame = `grep -qx ${bootId()} /proc/sys/kernel/random/boot_id`;
   const wipe = `wipefs --all --backup ${disk}`;
   const zero = `dd if=/dev/zero of=${disk} bs=4k seek=${block} count=1`;
+  // A later set-up may have made it a replica, which is not in use while DRBD is down.
+  const isNoReplica = all.includes('drbd') ? '' : ` && ! wipefs ${disk} | grep -qw drbd`;
   const [test, erase] =
-    types.length > 0 ? [isSame, wipe] : [`${isSame} && [ -z "$(wipefs ${disk})" ]`, `${wipe} && ${zero}`];
+    types.length > 0
+      ? [`${isSame}${isNoReplica}`, wipe]
+      : [`${isSame} && [ -z "$(wipefs ${disk})" ]`, `${wipe} && ${zero}`];
   return problem(
     `--drbd ${given} is not blank: it has the signature of ${all.join(', ')}`,
     remedy`give another device; if you are sure that its data is not needed, erase it with ${guarded(test, erase, 'this may be another disk')}`,

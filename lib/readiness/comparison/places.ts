@@ -22,7 +22,7 @@ const serviceFiles = `sysconfig/httpd apache2/envvars sysconfig/apache2 chrony.c
   sysconfig/chronyd default/chrony ntp.conf ntpsec/ntp.conf rsyslog.conf sysconfig/rsyslog ssh/sshd_config sysconfig/sshd default/ssh pam.d/sshd
   nfs.conf idmapd.conf sysconfig/nfs default/nfs-kernel-server tftpmapfile4xcat.conf sysconfig/named default/named sysconfig/xcat`;
 const serviceDirectories = `httpd/conf.d httpd/conf.modules.d apache2/*-enabled apache2/conf.d apache2/vhosts.d chrony.d chrony/*.d rsyslog.d
-  syslog-ng ssh/sshd_config.d nfs.conf.d ${serviceUnits.replace(/\S+/g, 'systemd/system/$&.service.d')}`;
+  syslog-ng syslog-ng/conf.d ssh/sshd_config.d nfs.conf.d ${serviceUnits.replace(/\S+/g, 'systemd/system/$&.service.d')}`;
 
 /** Where the services at the virtual address have their configuration on each host. All have comment lines that begin with `#`. */
 export const serviceConfiguration = inEtc(

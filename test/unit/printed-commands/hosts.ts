@@ -22,6 +22,7 @@ const standIns: Readonly<Record<string, string>> = {
   drbdadm: `case $1 in status | dstate) cat "$TOP/$HOST/drbd-$1" ;; *) ${record} ;; esac`,
   getent: 'grep "^$2:" "$TOP/$HOST/etc/$1"',
   nodels: 'xcatha-failover --is-active && cat "$TOP/state/nodelist"',
+  nodestat: 'cat "$TOP/state/nodestat"',
   rpower: `xcatha-failover --is-active && ${record}`,
   ssh: 'export HOST="$1"; shift; exec sh -c "$*"',
   systemctl: 'grep -x active "$TOP/$HOST/unit-$2"',

@@ -149,7 +149,10 @@ export const rows: Readonly<Record<string, Row>> = {
       for (const host of ['mn1', 'mn2']) makeSwap(hosts.path(`${host}/dev/sdb`));
     },
     effect: { 'mn1/dev/sdb': /^(?!.*SWAPSPACE2)/s, 'mn1/root/wipefs-sdb-0x00000ff6.bak': 'SWAPSPACE2' },
-    outdatedBy: { 'a reboot': writing({ [`mn1/${bootFile}`]: 'later' }) },
+    outdatedBy: {
+      'a reboot': writing({ [`mn1/${bootFile}`]: 'later' }),
+      'a later set-up': (hosts) => hosts.standIn('wipefs', '[ "$1" = --all ] && echo wiped >"$3" || echo sdb drbd'),
+    },
   },
   "erasing DRBD's metadata": {
     ...disk,
@@ -283,10 +286,17 @@ export const rows: Readonly<Record<string, Row>> = {
       return adviceOf(await goodFacts({ stuckBoots: { known: { nodes, backAt: 0 } } }), 'boots-finished');
     },
     on: 'mn1',
-    prepare: writing({ 'state/nodelist': 'cn1: netbooting\ncn2: powering-on\ncn4: netbooting\n' }),
+    prepare: writing({
+      'state/nodelist': 'cn1: netbooting\ncn2: powering-on\ncn4: netbooting\n',
+      'state/nodestat': 'cn1: noping\n',
+    }),
     effect: { calls: 'mn1: rpower cn[1-2],cn4 boot\n' },
     afterwards: writing({ 'state/nodelist': 'cn1: booted\ncn2: booted\ncn4: booted\n' }),
-    outdatedBy: { 'an installation': writing({ 'state/nodelist': 'cn1: netbooting\ncn2: installing\n' }) },
+    outdatedBy: {
+      'an installation': writing({ 'state/nodelist': 'cn1: netbooting\ncn2: installing\n' }),
+      'a boot whose report was lost': writing({ 'state/nodestat': 'cn1: sshd\n' }),
+      'an empty answer': writing({ 'state/nodelist': '' }),
+    },
   },
   "the guide: discarding the packages' cluster": {
     source: { 'docs/guide/quick-start.md': ['cp -a /var/lib/pacemaker/cib', 'rm -f /var/lib/pacemaker/cib/*'] },

@@ -52,6 +52,12 @@ async function reported(...given: Parameters<typeof findings>): Promise<string[]
 const version = '/opt/xcat/lib/perl/xCAT/Version.pm';
 const filled = (names: string, text: string) => Object.fromEntries(names.split(/\s+/).map((name) => [name, text]));
 
+test("a file in syslog-ng's conf.d that only one host has is a warning", async (t) => {
+  t.strictSame(await reported(t, { '/etc/syslog-ng/conf.d/nodes.conf': 'rule' }, {}), [
+    'warning: /etc/syslog-ng/conf.d/nodes.conf is missing on mn2',
+  ]);
+});
+
 test('an edit below /opt/xcat or of a service is a warning, and any other one a note', async (t) => {
   const names =
     '/opt/xcat/share/compute.tmpl /etc/chrony.conf /etc/httpd/conf.d/a.conf /etc/sudoers /var/spool/cron/root';
