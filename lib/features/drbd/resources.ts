@@ -1,4 +1,4 @@
-import { applyPatch, backUpCib, backupDirectory, draftPatch } from '../../cluster/change/draft';
+import { changeCib, deleteElements } from '../../cluster/change/draft';
 import { namesAny } from '../../cluster/change/unregister';
 import {
   buildResource,
@@ -86,11 +86,5 @@ export async function unregisterDrbd(stopBy: Deadline): Promise<void> {
   if (!(await waitUntil(isStopped, stopBy, 1000)))
     throw new Failure('cluster-wait', `stopping ${drbdCloneId}: not in time`);
   const cib = await queryCib();
-  const patch = await draftPatch(cib.text, {}, async (draft) => {
-    for (const { name, attributes } of drbdObjects(cib)) {
-      await runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${attributes.id}"/>`], draft.access);
-    }
-  });
-  backUpCib(cib.text, backupDirectory);
-  await applyPatch(patch, {});
+  await changeCib(cib, {}, (draft) => deleteElements(drbdObjects(cib), draft.access));
 }
