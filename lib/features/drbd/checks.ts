@@ -73,7 +73,7 @@ function change(resource: string, what: string): string {
 /** The policies that never throw changes away. `consensus` follows after-sb-0pri. */
 const safePolicies: readonly string[] = ['disconnect', 'discard-zero-changes', 'consensus'];
 
-function dataFindings(resource: string, options: DrbdOptions, cib: Cib): Finding[] {
+function dataFindings(resource: string, options: DrbdOptions, cib: Cib): (Finding | false)[] {
   const protocols = (options.protocol ?? []).filter((protocol) => protocol.toUpperCase() !== 'C');
   const policies = ['after-sb-0pri', 'after-sb-1pri', 'after-sb-2pri'].flatMap((name) =>
     (options[name] ?? []).filter((policy) => !safePolicies.includes(policy)).map((policy) => ({ name, policy })),
@@ -81,7 +81,7 @@ function dataFindings(resource: string, options: DrbdOptions, cib: Cib): Finding
   const hasClusterFileSystem = storagePrimitives(cib).some((primitive) =>
     isClusterFileSystem(valuesOf(primitive, 'instance_attributes').fstype ?? ''),
   );
-  const isDualPrimary = options['allow-two-primaries']?.includes('yes') && !hasClusterFileSystem;
+  const isDualPrimary = (options['allow-two-primaries'] ?? []).includes('yes') && !hasClusterFileSystem;
   return [
     ...protocols.map((protocol) =>
       problem(
@@ -95,14 +95,11 @@ function dataFindings(resource: string, options: DrbdOptions, cib: Cib): Finding
         change(resource, `remove ${name}`),
       ),
     ),
-    ...(isDualPrimary
-      ? [
-          problem(
-            `${resource} allows two primaries, so both nodes can mount it`,
-            change(resource, 'remove allow-two-primaries'),
-          ),
-        ]
-      : []),
+    isDualPrimary &&
+      problem(
+        `${resource} allows two primaries, so both nodes can mount it`,
+        change(resource, 'remove allow-two-primaries'),
+      ),
   ];
 }
 
@@ -158,32 +155,23 @@ function stallFindings(resource: string, options: DrbdOptions, cib: Cib): Findin
   );
 }
 
-function cloneFindings(startsAtBoot: boolean, cib: Cib, clone: DrbdClone): Finding[] {
+function cloneFindings(startsAtBoot: boolean, cib: Cib, clone: DrbdClone): (Finding | false)[] {
   const unmonitored = unmonitoredRoles(clone);
   const unbound = missingPromotionConstraints(cib, clone);
-  const findings: Finding[] = [];
-  if (startsAtBoot) {
-    findings.push(
+  return [
+    startsAtBoot &&
       warning('drbd.service is enabled, so DRBD starts and stops without Pacemaker', 'systemctl disable drbd'),
-    );
-  }
-  if (unmonitored.length > 0) {
-    findings.push(
+    unmonitored.length > 0 &&
       warning(
         `${clone.id} has no monitor for the role ${listText(unmonitored)}, so its promotion score gets stale`,
         remedy`add one for each role, with different intervals: ${{ edit: clone.primitive.attributes.id ?? '' }}`,
       ),
-    );
-  }
-  if (unbound.length > 0) {
-    findings.push(
+    unbound.length > 0 &&
       problem(
         `no ${unbound.join(' and no ')} ties the file system to the promoted ${clone.id}`,
         'order it after the promotion, and colocate it with the Promoted role',
       ),
-    );
-  }
-  return findings;
+  ];
 }
 
 /** The roles, Promoted and Unpromoted, that have no recurring monitor. */

@@ -53,27 +53,7 @@ import { drbdCloneId } from './resources';
 
 // The preflight for --drbd: determines what it involves on this node, before anything is changed.
 
-export interface DrbdSetup {
-  readonly part: DrbdPart;
-  /** The record in the CIB, or the one that the first node is about to store there. */
-  readonly record: DrbdRecord;
-  readonly disk: BlockDevice;
-  /** The major version of the kernel module: 8 or 9. */
-  readonly major: number;
-  readonly filesystem: FileSystemRequest;
-  /** The disk needs meta-data. */
-  readonly isBlank: boolean;
-  /** The resource file names this disk. */
-  readonly isConfigured: boolean;
-  /** Pacemaker controls the resource. */
-  readonly isRegistered: boolean;
-  /** This host replaces one with a different name or address, which is still in the other node's resource file. */
-  readonly changesPeer: boolean;
-  /** The resource file of the active node, with the site's changes, where this node needs one. */
-  readonly activeFile: string | undefined;
-  /** This is the first node, and it has not made the file system yet. */
-  readonly needsFormat: boolean;
-}
+export type DrbdSetup = NonNullable<Awaited<ReturnType<typeof resolveDrbd>>>;
 
 /** The set-up's context with what the preflight has found for DRBD. */
 export interface DrbdContext extends SetupContext {
@@ -97,8 +77,9 @@ export interface DrbdMemo {
 
 const firstPort = 7788;
 
-function refuse(...findings: readonly (Finding | undefined)[]): void {
-  const problems = findings.filter((one) => one !== undefined);
+/** As in mergeFindings, a finding can follow its condition. */
+function refuse(...findings: readonly (Finding | undefined | false)[]): void {
+  const problems = findings.flatMap((one) => one || []);
   if (problems.length > 0) throw new Refusal(problems);
 }
 
@@ -112,7 +93,7 @@ export async function resolveDrbd(
   interrupted: Journal | undefined,
   deadline: Deadline,
   activeFile?: string,
-): Promise<DrbdSetup | undefined> {
+) {
   const { cib, node } = cluster;
   const stored = readDrbdRecord(cib);
   const isRegistered = registeredParameters(cib) !== undefined || findResource(cib, drbdCloneId) !== undefined;
@@ -163,35 +144,42 @@ export async function resolveDrbd(
   const ownAddresses = held.map(({ ip }) => ip);
   refuse(
     isAttached && !isConfigured ? otherDiskProblem(given, own) : content?.problem,
-    isBlank ? sizeProblem(given, disk, stored) : undefined,
-    isBlank && part === 'first' && memo?.isFormatted
-      ? problem(`--drbd ${given} has lost what the interrupted run wrote`, 'run xcatha-setup rollback first')
-      : undefined,
+    isBlank && sizeProblem(given, disk, stored),
+    isBlank &&
+      part === 'first' &&
+      hasFormatted &&
+      problem(`--drbd ${given} has lost what the interrupted run wrote`, 'run xcatha-setup rollback first'),
     conflictProblem(given, disk, record, others),
-    state ? undefined : inUseProblem(record),
+    !state && inUseProblem(record),
     kernelNameProblem(currentHostname(), node),
     hostsProblem(record.hosts, nodes, node, ownAddresses),
     ...(stored ? disagreements(options, record) : [offlineProblem(record, cluster)]),
     isRegistered
       ? directoryProblem(options.directory, cluster)
       : mountPointProblem(options.directory, filesystem, cluster),
-    (await isEnabledAtBoot('drbd', deadline))
-      ? problem('drbd.service would start the resource at boot, which only Pacemaker may', 'run systemctl disable drbd')
-      : undefined,
+    (await isEnabledAtBoot('drbd', deadline)) &&
+      problem('drbd.service would start the resource at boot, which only Pacemaker may', 'run systemctl disable drbd'),
   );
-  const needsFormat = part === 'first' && !memo?.isFormatted;
   return {
     part,
+    /** The record in the CIB, or the one that the first node is about to store there. */
     record,
     disk,
+    /** The major version of the kernel module: 8 or 9. */
     major,
     filesystem,
+    /** The disk needs meta-data. */
     isBlank,
+    /** The resource file names this disk. */
     isConfigured,
+    /** Pacemaker controls the resource. */
     isRegistered,
+    /** This host replaces one with a different name or address, which is still in the other node's resource file. */
     changesPeer,
+    /** The resource file of the active node, with the site's changes, where this node needs one. */
     activeFile,
-    needsFormat,
+    /** This is the first node, and it has not made the file system yet. */
+    needsFormat: part === 'first' && !hasFormatted,
   };
 }
 
@@ -301,9 +289,8 @@ async function installedMajor(fstype: string, deadline: Deadline): Promise<numbe
   const version = await moduleVersion(deadline);
   const major = Number.parseInt(version ?? '8', 10);
   refuse(
-    version === undefined
-      ? problem('the running kernel has no module drbd', `install the package ${drbdPackages().module}`)
-      : undefined,
+    version === undefined &&
+      problem('the running kernel has no module drbd', `install the package ${drbdPackages().module}`),
     ...missingPrograms(major, fstype).map(({ program, from }) =>
       problem(`--drbd needs ${program}`, `install the package ${from}`),
     ),
