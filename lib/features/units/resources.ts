@@ -1,20 +1,14 @@
 import { type SiteUnit, unitResourceId } from '../../cluster/configuration/followers';
 import { buildResource, type Companion, followerMeta, groupId } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
-import { type RegisteredUnit, registeredUnits } from '../../cluster/state/followers';
-import type { FailedAction, Situation } from '../../cluster/state/situation';
+import { registeredUnits } from '../../cluster/state/followers';
+import type { Situation } from '../../cluster/state/situation';
 import type { Cib } from '../../pacemaker/cib';
 
-/** The current state of a site's unit. */
-export interface UnitState extends RegisteredUnit {
-  readonly role: string;
-  readonly node: string | undefined;
-  /** Stopped by its target-role. */
-  readonly disabled: boolean;
-  readonly failures: readonly FailedAction[];
-}
+export type UnitState = ReturnType<typeof unitStates>[number];
 
-export function unitStates(cib: Cib, { units, failures }: Situation): UnitState[] {
+/** The current state of the site's units. `disabled`: stopped by its target-role. */
+export function unitStates(cib: Cib, { units, failures }: Situation) {
   return registeredUnits(cib).map((unit) => {
     const { role = 'Stopped', nodes = [], disabled = false } = units.find(({ id }) => id === unit.id) ?? {};
     return {
