@@ -93,7 +93,8 @@ export const shares: Step<SharesMemo> = {
     const size = await localSize(local);
     const shortage = await spaceProblem(context, size);
     if (shortage) return StepPlan.impossible(shortage);
-    const { units, resources } = await servicesToPause(context, local);
+    const paths = local.map(({ path }) => path);
+    const { units, resources } = await servicesToPause(context, paths);
     const paused = [...units, ...resources].join(', ');
     return StepPlan.todo(
       `copy ${sizeText(size)} while all services run`,
@@ -101,7 +102,7 @@ export const shares: Step<SharesMemo> = {
         ? `stop ${paused} for the last pass, and start again after ${outageText(restartSeconds, size, context.options.checksum)}`
         : 'nothing is stopped',
       ...local.map(({ path, source }) => `copy ${path} of ${node} to ${source}, and mount that over it`),
-      ...singleFileNote(local.map(({ path }) => path)),
+      ...singleFileNote(paths),
       `set ${shareddata.name} shares=${context.shares.join(',')}`,
     );
   },
@@ -115,9 +116,9 @@ export const shares: Step<SharesMemo> = {
     await preCopyIn(local, work);
     const paths = local.map(({ path }) => path);
     await requireNoWriters(() => unpausedWriters(paths, context), patienceMs.afterCopy, work);
-    const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await servicesToPause(context, local)) };
+    const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await servicesToPause(context, paths)) };
     await note(memo);
-    await pause(memo, local, progress);
+    await pause(memo, paths, progress);
     for (const attachment of local) await switchOver(attachment, work);
     await removeIncoming(context.newShares, incomingDirectory(directory, node));
     await finish(memo, work);
@@ -137,12 +138,11 @@ function singleFileNote(paths: readonly string[]): string[] {
 }
 
 /** All units of the site, since they may write at any time, and the resources whose services have files open in the paths. */
-export async function servicesToPause(context: Services, local: readonly Attachment[]): Promise<Paused> {
-  if (local.length === 0) return { units: [], resources: [] };
+export async function servicesToPause(context: Services, paths: readonly string[]): Promise<Paused> {
+  if (paths.length === 0) return { units: [], resources: [] };
   const registered = registeredUnits(await queryCib());
   const running = await runningSiteUnits({ units: registered });
   const added = context.units.filter(({ name }) => !registered.some((unit) => unit.name === name));
-  const paths = local.map(({ path }) => path);
   return {
     units: await runningSiteUnits({ units: added }),
     resources: [
@@ -154,10 +154,9 @@ export async function servicesToPause(context: Services, local: readonly Attachm
 
 export async function pause(
   { units, resources }: Paused,
-  local: readonly Attachment[],
+  paths: readonly string[],
   progress: (text: string) => void,
 ): Promise<void> {
-  const paths = local.map(({ path }) => path);
   await stopUnits(units, progress);
   if (resources.length > 0) progress(`stopping ${resources.join(', ')}`);
   await setStopped(resources, true);

@@ -25,7 +25,6 @@ import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../steps/step';
 import { attachedBy } from '../../xcat/attached';
-import { shareAttachments } from '../../xcat/layout';
 
 const limitMs = 60_000;
 const settleMs = 900_000;
@@ -50,17 +49,16 @@ export const stop: Step<StopMemo, Retirement> = {
   },
 
   async run({ context, memo, note, progress }) {
-    const { directory, paths } = context;
     const resources = await toStop(context);
     await note({ resources: [...new Set([...(memo?.resources ?? []), ...resources])], running: runningUnits(context) });
-    await pause({ units: [], resources }, shareAttachments(directory, paths), progress);
+    await pause({ units: [], resources }, context.paths, progress);
   },
 
   undo: ({ memo }) => resume(memo.resources),
 };
 
-async function toStop({ directory, paths, registered, cluster, settings }: Retirement): Promise<string[]> {
-  const writing = await servicesToPause({ units: [], database: settings.database }, shareAttachments(directory, paths));
+async function toStop({ paths, registered, cluster, settings }: Retirement): Promise<string[]> {
+  const writing = await servicesToPause({ units: [], database: settings.database }, paths);
   const enabled = registered.units.filter(
     ({ id }) => !cluster.situation.units.some((one) => one.id === id && one.disabled),
   );

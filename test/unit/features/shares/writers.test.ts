@@ -37,7 +37,7 @@ async function planWith(t: Test, program: string, unit: string | undefined) {
   };
   const { shareProblems } = t.mockRequire(`${lib}/features/shares/obstacles`, mocks);
   const { servicesToPause } = t.mockRequire(`${lib}/features/shares/steps`, mocks);
-  const { resources } = await servicesToPause(context, [{ path }]);
+  const { resources } = await servicesToPause(context, [path]);
   return { isRefused: (await shareProblems(context)).length > 0, resources };
 }
 
