@@ -2,6 +2,7 @@ import type { ClusterOptions, Companion } from '../cluster/configuration/model';
 import type { Retired, stillRegistered } from '../cluster/state/retired';
 import type { VirtualAddress } from '../host/network/virtual-address';
 import type { Deadline } from '../ocf/deadline';
+import { printable } from '../ocf/parameters';
 import type { Cib } from '../pacemaker/cib';
 import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';
@@ -28,6 +29,11 @@ export interface Feature {
     backup: { readonly options: OptionTexts; readonly shares: readonly string[] },
     context: SetupContext,
   ): string[];
+}
+
+/** The message for the value `text` of an option, if there is a `problem` with it. */
+export function valueProblems(option: string, text: string, problem: string | undefined): string[] {
+  return problem === undefined ? [] : [`--${option} "${printable(text)}" ${problem}`];
 }
 
 /**

@@ -3,9 +3,8 @@ import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
 import { addressFields, readVirtualAddress, virtualAddressForm } from '../../host/network/virtual-address';
-import { printable } from '../../ocf/parameters';
 import type { Options } from '../../site/options';
-import type { Feature } from '../feature';
+import { type Feature, valueProblems } from '../feature';
 import { addressesToRegister, extraVipResources } from './resources';
 
 /** Further virtual addresses (--extra-vip). */
@@ -38,10 +37,9 @@ export function extraVipProblems({ extraVips = [], ip: main, ping = [] }: Option
     if (addresses.indexOf(ip) < index) return `repeats ${ip}: give each address once`;
     return ping.map(canonicalIp).includes(ip) ? 'is also in --ping, but the active node always reaches it' : undefined;
   };
-  return extraVips.flatMap((text, index) => {
-    const problem = syntaxProblem(text) ?? conflict(addresses[index] ?? '', index);
-    return problem ? [`--extra-vip "${printable(text)}" ${problem}`] : [];
-  });
+  return extraVips.flatMap((text, index) =>
+    valueProblems('extra-vip', text, syntaxProblem(text) ?? conflict(addresses[index] ?? '', index)),
+  );
 }
 
 function syntaxProblem(text: string): string | undefined {

@@ -1,9 +1,8 @@
 import { trimSlash } from '../../host/files/paths';
-import { printable } from '../../ocf/parameters';
 import type { LocalPath } from '../../site/facts/local-path';
 import { sharePathProblem } from '../../site/rules/shareable-paths';
 import { engineOf } from '../../xcat/layout';
-import type { Feature } from '../feature';
+import { type Feature, valueProblems } from '../feature';
 
 /** The site's own paths on the shared directory (--share). They are a parameter of xcat-shareddata, and have no resources. */
 export const sharesFeature: Feature = {
@@ -12,7 +11,7 @@ export const sharesFeature: Feature = {
     const paths = directory === '' ? [] : [...new Set(shares.map(trimSlash))];
     return paths.flatMap((path, at) => {
       const places = { directory, database: engineOf(database), shares: paths.slice(0, at) };
-      return shareOptionProblem(path, sharePathProblem(path, places));
+      return valueProblems('share', path, sharePathProblem(path, places));
     });
   },
   notRestored: ({ shares }, { attachments, directory }) =>
@@ -20,10 +19,6 @@ export const sharesFeature: Feature = {
       .filter((path) => !attachments.some((one) => one.path === path))
       .map((path) => `the pair no longer shares ${path}: its saved data goes to ${directory}${path}, unused`),
 };
-
-export function shareOptionProblem(text: string, problem: string | undefined): string[] {
-  return problem === undefined ? [] : [`--share "${printable(text)}" ${problem}`];
-}
 
 /** Why a path cannot be copied from this node and then covered by the copy. The text follows the path in a message. */
 export function localPathProblem({ path, kind, real, remoteType }: LocalPath): string | undefined {

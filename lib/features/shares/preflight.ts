@@ -14,7 +14,8 @@ import { sharePathProblem } from '../../site/rules/shareable-paths';
 import { shareAttachments, standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
-import { localPathProblem, mountPointProblem, shareOptionProblem } from './options';
+import { valueProblems } from '../feature';
+import { localPathProblem, mountPointProblem } from './options';
 
 export interface ShareFacts {
   readonly options: SetupOptions;
@@ -42,7 +43,7 @@ export function resolveShares(found: ShareFacts) {
   const problems = asked.flatMap((path) => {
     const isLocal = obstacle === undefined && !isAttached(options.directory, path);
     const local = () => localPathProblem(localPath(path)) ?? mountPointProblem(localPath(path));
-    return shareOptionProblem(path, sharePathProblem(path, places) ?? (isLocal ? local() : undefined));
+    return valueProblems('share', path, sharePathProblem(path, places) ?? (isLocal ? local() : undefined));
   });
   const newShares = obstacle === undefined ? wanted : [];
   const overlaps = (path: string) => newShares.some((added) => isBelow(path, [added]) || isBelow(added, [path]));

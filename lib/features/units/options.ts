@@ -1,18 +1,17 @@
 import { type SiteUnit, unitResourceId } from '../../cluster/configuration/followers';
 import { registeredUnits } from '../../cluster/state/followers';
 import { loggerUnits } from '../../host/programs/loggers';
-import { printable } from '../../ocf/parameters';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import { catalogue, serviceNames, unitsOf } from '../../services/catalogue';
 import { type DatabaseEngine, engineOf } from '../../xcat/layout';
-import type { Feature } from '../feature';
+import { type Feature, valueProblems } from '../feature';
 import { unitResources } from './resources';
 
 /** The site's own services, which run with the management node (--unit). */
 export const unitsFeature: Feature = {
   optionProblems: ({ units = [], database }) =>
     units.flatMap((text) =>
-      unitOptionProblem(text, unitTextProblem(text) ?? unitRefusal(readUnit(text).name, engineOf(database))),
+      valueProblems('unit', text, unitTextProblem(text) ?? unitRefusal(readUnit(text).name, engineOf(database))),
     ),
   generated: async ({ units = [] }) => ({ further: unitResources(mergeUnits(units.map(readUnit))) }),
   resources: ({ units }) => unitResources(units),
@@ -24,10 +23,6 @@ export const unitsFeature: Feature = {
       .filter((text) => !units.some(({ name }) => name === readUnit(text).name))
       .map((text) => `not restored: --unit ${text}; install it on both nodes, then add it with xcatha-setup`),
 };
-
-export function unitOptionProblem(text: string, problem: string | undefined): string[] {
-  return problem === undefined ? [] : [`--unit "${printable(text)}" ${problem}`];
-}
 
 /** Reads NAME[.service][:critical]. */
 export function readUnit(text: string): SiteUnit {

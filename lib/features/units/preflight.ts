@@ -5,7 +5,8 @@ import type { Deadline } from '../../ocf/deadline';
 import type { Cluster } from '../../site/facts/cluster';
 import type { SetupOptions } from '../../site/options';
 import type { NodeRecord } from '../../xcat/records/node-record';
-import { mergeUnits, readUnit, unitOptionProblem, unitRefusal } from './options';
+import { valueProblems } from '../feature';
+import { mergeUnits, readUnit, unitRefusal } from './options';
 
 /**
  * Merges --unit, by systemd's canonical names, with the pair's existing units. A unit that is new to the pair must be installed on this
@@ -23,7 +24,7 @@ export async function resolveUnits(
   const problems = given.flatMap(({ name, realName, installed }) => {
     if (known.some((unit) => unit.name === realName)) return [];
     const absent = installed ? undefined : 'is not installed on this node, or is masked';
-    return unitOptionProblem(name, unitRefusal(realName, options.database, cib) ?? absent);
+    return valueProblems('unit', name, unitRefusal(realName, options.database, cib) ?? absent);
   });
   const added = given.map(({ realName, critical }) => ({ name: realName, critical }));
   const units = mergeUnits([...known, ...(postponesNew ? [] : added)]);
