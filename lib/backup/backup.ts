@@ -27,9 +27,10 @@ import { standardPaths } from '../xcat/layout';
 import { lastBackupFile } from '../xcat/records/last-backup';
 import { isSetUp } from '../xcat/records/local-set';
 import type { NodeRecord } from '../xcat/records/node-record';
-import { type BackupJob, saveContents } from './contents';
+import { saveContents } from './contents';
 import { beginBackup, deleteOldBackups, discardPartial, examineDestination, finishBackup } from './destination';
 import { type BackupIndex, backupName, type LeftOut, sealBackup } from './format';
+import type { BackupJob } from './site-files';
 
 const lookMs = 60_000;
 const watchMs = 500;
@@ -100,7 +101,7 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
   const target = beginBackup(destination, manifest.set);
   let contents: Pick<BackupIndex, 'trees' | 'siteFiles'>;
   try {
-    contents = await whileActive({ ...running, directory, manifest, target, withInstall }, saveContents);
+    contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall });
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
     running.progress('writing the checksums');
     await sealBackup(target, { created, ...about, ...contents }, running.stop);
@@ -140,10 +141,10 @@ async function describe(directory: string, site: Site) {
 }
 
 /**
- * Runs `work` and aborts it as soon as the data is detached, so that it does not delay a move. The owner record is compared before and
+ * Saves the contents, and aborts as soon as the data is detached, so as not to delay a move. The owner record is compared before and
  * after, to detect a takeover that this node has not noticed.
  */
-async function whileActive<T>(saving: BackupJob, work: (saving: BackupJob) => Promise<T>): Promise<T> {
+async function saveWhileActive(saving: BackupJob) {
   const heldClaim = async () => {
     const owner = await readOwner(saving.directory, Deadline.in(lookMs));
     return owner?.state === 'held' && attachedSet() ? owner.claim : undefined;
@@ -153,7 +154,7 @@ async function whileActive<T>(saving: BackupJob, work: (saving: BackupJob) => Pr
   const detached = new AbortController();
   const timer = setInterval(() => attachedSet() ?? detached.abort(), watchMs);
   try {
-    const result = await work({ ...saving, stop: AbortSignal.any([saving.stop, detached.signal]) });
+    const result = await saveContents({ ...saving, stop: AbortSignal.any([saving.stop, detached.signal]) });
     if (claim === undefined || claim !== (await heldClaim())) throw moved;
     return result;
   } catch (error) {

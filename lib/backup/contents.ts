@@ -18,7 +18,7 @@ import { configurationDirectory, standardPaths } from '../xcat/layout';
 import { type Manifest, manifestFile } from '../xcat/records/manifest';
 import type { TableRows } from '../xcat/references/rows';
 import type { BackupIndex, FileArchive, TreeArchive } from './format';
-import { type BackupTarget, saveSiteFiles } from './site-files';
+import { type BackupJob, saveSiteFiles } from './site-files';
 
 // What goes into a backup, and how each part is saved while it is in use.
 //
@@ -49,10 +49,6 @@ export function pathsByArchive(
     'shares.tar': rest.filter((path) => !standardPaths(database).includes(path) && !services.includes(path)),
     'install.tar': install,
   };
-}
-
-export interface BackupJob extends BackupTarget {
-  readonly manifest: Manifest;
 }
 
 /** Writes the archives and the database dump. Returns their entries for the index. @throws Error; Failure `storage-*`. */

@@ -25,17 +25,7 @@ export interface DataLayout {
   readonly destination: string;
 }
 
-export interface FileSelection {
-  /** Files and directories outside the shared data, and the links that lead to them. */
-  readonly local: string[];
-  /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
-  readonly exceptions: string[];
-  readonly reproducible: LeftOut[];
-  /** Referenced paths that are not saved for some other reason. */
-  readonly unsaved: LeftOut[];
-  /** Errors from reading list files. The files that those lists name may be missing. */
-  readonly unread: string[];
-}
+export type FileSelection = Awaited<ReturnType<typeof selectFiles>>;
 
 /** The operating system's files. A backup has those that xCAT needs, but a restore replaces none. */
 export const systemPaths = hostPaths.filter((path) => !path.endsWith('/tmp'));
@@ -51,12 +41,7 @@ export function storedPath(path: string, { directory, shared }: Pick<DataLayout,
 }
 
 /** Selects the files that the tables name, the `others`, and the targets of the links among them. @throws Error. */
-export async function selectFiles(
-  tables: TableRows,
-  others: readonly string[],
-  layout: DataLayout,
-  stop: AbortSignal,
-): Promise<FileSelection> {
+export async function selectFiles(tables: TableRows, others: readonly string[], layout: DataLayout, stop: AbortSignal) {
   const { shared, install, foreign, destination } = layout;
   const directory = realpathSync(layout.directory);
   const asSeen = (place: string) => {
@@ -121,16 +106,20 @@ export async function selectFiles(
   // A path of --share is saved whole.
   const inShare = (path: string) => isBelow(path, shared) && !isBelow(path, install);
   return {
+    /** Files and directories outside the shared data, and the links that lead to them. */
     local: outermostPaths(local).sort(),
+    /** Files that xCAT reads and that are inside something that is left out, such as a package list in an image's root. */
     exceptions: outermostPaths(exceptions)
       .sort()
       .filter((path) => !inShare(path)),
     reproducible: leftOut
       .filter((path) => !inShare(path))
-      .map((path) => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
+      .map((path): LeftOut => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
+    /** Referenced paths that are not saved for some other reason. */
     unsaved: outermostPaths(unsaved.keys())
       .sort()
       .map((path) => ({ path, reason: unsaved.get(path) ?? '' })),
+    /** Errors from reading list files. The files that those lists name may be missing. */
     unread,
   };
 }

@@ -14,6 +14,7 @@ import type { StepIo } from '../steps/step';
 import { type MissingFile, neededFiles } from '../xcat/files/missing';
 import { foreignMounts } from '../xcat/files/table-files';
 import { credentialHomes } from '../xcat/files/users';
+import type { Manifest } from '../xcat/records/manifest';
 import type { TableRows } from '../xcat/references/rows';
 import type { LeftOut, SiteFiles } from './format';
 import { type DataLayout, type FileSelection, selectFiles, storedPath } from './selection';
@@ -21,8 +22,9 @@ import { type DataLayout, type FileSelection, selectFiles, storedPath } from './
 const webServerMs = 60_000;
 
 /** A backup being written: from the shared `directory` into `target`. */
-export interface BackupTarget extends StepIo {
+export interface BackupJob extends StepIo {
   readonly directory: string;
+  readonly manifest: Manifest;
   readonly target: string;
   readonly withInstall: boolean;
 }
@@ -34,7 +36,7 @@ export interface BackupTarget extends StepIo {
 export async function saveSiteFiles(
   tables: TableRows,
   paths: Pick<DataLayout, 'shared' | 'install'>,
-  saving: BackupTarget,
+  saving: BackupJob,
 ): Promise<SiteFiles> {
   const { directory, target, withInstall, progress, warn, stop } = saving;
   progress("looking for the site's own files");
@@ -68,7 +70,7 @@ export async function saveSiteFiles(
   return { trees, local, homes, leftOut, needed: needed?.filter(isLacking) };
 }
 
-async function saveInstall(selection: FileSelection, { install }: DataLayout, saving: BackupTarget): Promise<void> {
+async function saveInstall(selection: FileSelection, { install }: DataLayout, saving: BackupJob): Promise<void> {
   const { directory, target, progress, say, stop } = saving;
   progress('writing boot.tar');
   const exceptions = selection.exceptions.filter((path) => isBelow(path, install)).map((path) => directory + path);
@@ -85,7 +87,7 @@ async function saveInstall(selection: FileSelection, { install }: DataLayout, sa
 async function saveLocal(
   selection: FileSelection,
   layout: DataLayout,
-  { target, progress, say, warn, stop }: BackupTarget,
+  { target, progress, say, warn, stop }: BackupJob,
 ): Promise<string[]> {
   const { shared, foreign, destination } = layout;
   const exceptions = selection.exceptions.filter((path) => !isBelow(path, shared));

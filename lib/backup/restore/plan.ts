@@ -92,24 +92,22 @@ export function restoreWarnings(context: SetupContext): string[] {
   const own = localPathsContext(context)
     .attachments.map(({ path }) => path)
     .filter((path) => !server.includes(path));
-  const gaps = gapWarnings(restoreOf(context), own, node);
+  const warnings = gapWarnings(restoreOf(context), own, node);
   if (!backup) {
     return [
-      ...gaps,
+      ...warnings,
       `a dump has only the tables: the certificates and ssh keys are those of ${node}, which compute and service nodes may not know; DNS and DHCP are regenerated, without leases, dynamic records and manual changes; text outside ASCII has become question marks`,
     ];
   }
-  const [saved, here] = [backup.versions, versions];
-  return [
-    ...gaps,
-    ...features.toReversed().flatMap((one) => one.notRestored?.(backup, context) ?? []),
-    ...(saved.xcatVersion === here.xcatVersion
-      ? []
-      : [`the backup is of xCAT ${saved.xcatVersion}, ${node} has ${here.xcatVersion}: afterwards, run xcatconfig -u`]),
-    ...(database === 'sqlite' || isSameServer(context)
-      ? []
-      : [
-          `not restored: the configuration of ${database} ${saved.databaseVersion} on ${saved.distribution}; it is in server.tar`,
-        ]),
-  ];
+  warnings.push(...features.toReversed().flatMap((one) => one.notRestored?.(backup, context) ?? []));
+  const { xcatVersion, databaseVersion, distribution } = backup.versions;
+  if (xcatVersion !== versions.xcatVersion)
+    warnings.push(
+      `the backup is of xCAT ${xcatVersion}, ${node} has ${versions.xcatVersion}: afterwards, run xcatconfig -u`,
+    );
+  if (database !== 'sqlite' && !isSameServer(context))
+    warnings.push(
+      `not restored: the configuration of ${database} ${databaseVersion} on ${distribution}; it is in server.tar`,
+    );
+  return warnings;
 }

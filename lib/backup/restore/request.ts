@@ -15,6 +15,7 @@ import { closeFinishedRun } from '../../setup/setup';
 import { type Fact, requiredValue } from '../../site/fact';
 import { type Cluster, requiredCluster } from '../../site/facts/cluster';
 import type { Versions } from '../../site/facts/versions';
+import type { Finding } from '../../site/finding';
 import { Journal } from '../../site/journal';
 import type { OptionTexts, SetupOptions } from '../../site/options';
 import { Refusal } from '../../site/refusal';
@@ -119,14 +120,11 @@ async function examine(source: RestoreSource, options: SetupOptions): Promise<Re
   const storage = requiredValue(await site.storage());
   const leftovers = (await sharedServiceDirectories(directory, deadline)).map((path) => directory + path);
   const problem = restoreProblem({ options, cluster, storage, leftovers, hadDrbd: backup?.options.drbd !== undefined });
-  const problems = [
-    ...(problem ? [problem] : []),
-    ...(backup ? differences(backup, options) : []),
-    ...(backup?.database === database ? await dumpProblems(source, site.versions) : []),
-    ...(registered && set === undefined
-      ? [`${cluster.node} is not set up: run this on a node of ${groupId} that is`]
-      : []),
-  ];
+  const problems: (Finding | string)[] = problem ? [problem] : [];
+  if (backup) problems.push(...differences(backup, options));
+  if (backup?.database === database) problems.push(...(await dumpProblems(source, site.versions)));
+  if (registered && set === undefined)
+    problems.push(`${cluster.node} is not set up: run this on a node of ${groupId} that is`);
   if (problems.length > 0) throw new Refusal(problems);
 
   const listed = [...wordsOf(registered?.shares), ...wordsOf(registered?.links)].map(trimSlash);

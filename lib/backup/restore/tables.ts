@@ -143,18 +143,13 @@ export function dumpReader(context: SetupContext): TableReader {
 
 /** Restores a table and verifies its row count, because tabrestore does not check its COMMIT (docs/xcat.md, section 2). */
 async function restoreTable(table: string, file: string, stop: AbortSignal): Promise<void> {
-  const deadline = Deadline.in(tableMs);
-  const result = await xcat('tabrestore', [file], { deadline, timeoutMs: tableMs, stop });
+  const limits = { deadline: Deadline.in(tableMs), timeoutMs: tableMs, stop };
+  const result = await xcat('tabrestore', [file], limits);
   if (result.code !== 0) throw new Error(failureCause(result));
   const { rows } = await CsvScan.ofFile(file);
   if (rows === 0) return;
   const arrived = new CsvScan();
-  const dump = await xcat('tabdump', [table], {
-    deadline,
-    timeoutMs: tableMs,
-    stop,
-    onOutput: (piece) => arrived.add(piece),
-  });
+  const dump = await xcat('tabdump', [table], { ...limits, onOutput: (piece) => arrived.add(piece) });
   if (dump.code !== 0) throw new Error(`its rows cannot be counted: ${failureCause(dump)}`);
   if (arrived.rows < rows) throw new Error(`it has ${arrived.rows} of ${rows} rows`);
 }
