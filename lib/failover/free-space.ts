@@ -2,19 +2,14 @@ import { isFailureOutdated, operations } from '../cluster/state/history';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { isExhausted, measureSpace } from '../shared-data/reserve';
-import type { Cluster } from '../site/facts/cluster';
 import { engineOf } from '../xcat/layout';
-import type { FailoverPlan } from './plan';
+import type { FailoverState } from './failover-state';
 
 const resource = 'xcat-shareddata';
 
 /** Refuses to stop a working management node if the shared disk is too full for the next one to start. @throws Failure `no-room`. */
-export async function requireRoomForTakeover(
-  cluster: Cluster,
-  parameters: FailoverPlan['parameters'],
-  deadline: Deadline,
-): Promise<void> {
-  const { directory, database: name } = parameters[resource] ?? {};
+export async function requireRoomForTakeover(cluster: FailoverState, deadline: Deadline): Promise<void> {
+  const { directory, database: name } = cluster.parameters[resource] ?? {};
   if (directory === undefined || cluster.situation.activeNode === undefined) return;
   const database = engineOf(name);
   // Hung storage must not block the move: it is a good reason for one.
@@ -25,7 +20,7 @@ export async function requireRoomForTakeover(
 }
 
 /** Uses the monitor's result, for a disk that only the active node has mounted. */
-function isReportedExhausted({ cib, situation }: Cluster): boolean {
+function isReportedExhausted({ cib, situation }: FailoverState): boolean {
   return situation.failures.some(
     (one) =>
       one.resource === resource &&

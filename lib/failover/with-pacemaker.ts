@@ -64,7 +64,7 @@ export async function planWithPacemaker(
   }
   const forecast = await forecastMove(found, direction === 'activate' ? { to: [node] } : { from: node }, deadline);
   const targets = destinations(found, direction, forecast, force);
-  if (!force) await requireRoomForTakeover(found, parameters, deadline);
+  if (!force) await requireRoomForTakeover(found, deadline);
   const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
   const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];
@@ -80,18 +80,11 @@ export async function planWithPacemaker(
   const from =
     direction === 'deactivate' ? node : situation.resources.flatMap(({ nodes }) => nodes).find((one) => one !== node);
   const stops = from === undefined ? undefined : { node: from, isHere: from === node };
-  const warnings = await readinessWarnings(found, targets, deadline);
+  // A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired.
+  const warnings = (await readReadiness(found, deadline))
+    .filter((one) => targets.includes(one.node))
+    .flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingMessage(reason)}`));
   return { parameters, plan, currentState: standing, stops, warnings, execute: go };
-}
-
-/** A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired. */
-async function readinessWarnings(
-  found: FailoverState,
-  targets: readonly string[],
-  deadline: Deadline,
-): Promise<string[]> {
-  const ofTargets = (await readReadiness(found, deadline)).filter(({ node }) => targets.includes(node));
-  return ofTargets.flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingMessage(reason)}`));
 }
 
 /**

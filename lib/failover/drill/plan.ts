@@ -9,40 +9,19 @@ import { freshReadiness, readReadiness } from '../../readiness/exchange';
 import { readVerdicts } from '../../readiness/messages';
 import { readNeeds } from '../../readiness/needs';
 import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
-import type { WebNeeds } from '../../readiness/web-server';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { roleServices } from '../../services/required/role-services';
 import { forecastMove } from '../../site/facts/forecast';
-import type { ServiceNode } from '../../site/facts/service-nodes';
 import { configuredSettings, type Settings } from '../../site/facts/settings';
 import { findingMessage, listText, mergeFindings } from '../../site/finding';
 import type { Waiting } from '../../site/reporter';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';
 import { requireRoomForTakeover } from '../free-space';
-import type { FailoverOptions, FailoverPlan } from '../plan';
+import type { FailoverOptions } from '../plan';
 import { servedPorts, servesTime } from './proofs';
 
 /** A drill that has passed its preconditions. Nothing has been changed yet. */
-export interface DrillPlan extends Pick<FailoverPlan, 'parameters' | 'stops'> {
-  readonly found: FailoverState;
-  /** The active node, and the one that is to take over. */
-  readonly home: string;
-  readonly passive: string;
-  /** The result of the passive node's readiness test, as a sentence. */
-  readonly readiness: string;
-  readonly ip: string;
-  readonly extraIps: readonly string[];
-  readonly directory: string;
-  readonly services: readonly ServiceName[];
-  /** The URLs that compute nodes are given, if the active node has reported them. */
-  readonly web: WebNeeds | undefined;
-  /** The web server's other ports that clients reach now. */
-  readonly webPorts: readonly number[];
-  /** Undefined if the active node has not reported them. */
-  readonly serviceNodes: readonly ServiceNode[] | undefined;
-  /** The ids of the running resources of the site's units. */
-  readonly units: readonly string[];
-}
+export type DrillPlan = Awaited<ReturnType<typeof planDrill>>;
 
 const lookMs = 300_000;
 
@@ -50,11 +29,7 @@ const lookMs = 300_000;
  * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
  * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, destinations and requireRoomForTakeover.
  */
-export async function planDrill(
-  { force, dryRun }: FailoverOptions,
-  isTested: boolean,
-  waiting: Waiting,
-): Promise<DrillPlan> {
+export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean, waiting: Waiting) {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(lookMs);
   waiting('reading the state of the cluster');
@@ -79,18 +54,27 @@ export async function planDrill(
     throw new Failure('standby-not-ready', `${readiness}${why}${why.includes('\n') ? '\n' : '; '}nothing was moved`);
   }
   const { node, cib, parameters, situation } = found;
-  if (!force) await requireRoomForTakeover(found, parameters, deadline);
+  if (!force) await requireRoomForTakeover(found, deadline);
   const { ip, extraVips, directory, database } = configuredSettings(cib) as Settings;
   const { web, serviceNodes } = (await readNeeds(home, deadline)) ?? {};
   const closedPorts = (await readVerdicts(deadline)).get(passive)?.closedPorts;
   return {
-    ...{ found, parameters, home, passive, readiness, ip, directory },
+    ...{ found, parameters, ip, directory },
+    /** The active node, and the one that is to take over. */
+    home,
+    passive,
+    /** The result of the passive node's readiness test, as a sentence. */
+    readiness,
     stops: { node: home, isHere: home === node },
     extraIps: extraVips.map((extra) => extra.ip).filter(isIPv4),
     services: await servicesInUse(found, ip, directory, deadline),
+    /** The URLs that compute nodes are given, if the active node has reported them. */
     web,
+    /** Undefined if the active node has not reported them. */
     serviceNodes: database === 'sqlite' ? [] : serviceNodes,
+    /** The web server's other ports that clients reach now. */
     webPorts: await servedPorts(ip, web, closedPorts),
+    /** The ids of the running resources of the site's units. */
     units: situation.units.filter(isStarted).map(({ id }) => id),
   };
 }
