@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
-import { join, normalize } from 'node:path';
-import { namesIn } from './files/local-file';
+import { normalize } from 'node:path';
+import { filesIn } from './files/local-file';
 import { decodeOctalEscapes, trimSlash } from './files/paths';
 import { readTextFile, textLines } from './files/text-file';
 
@@ -19,8 +19,7 @@ export const exportsDirectory = '/etc/exports.d';
 
 /** The files that exportfs reads. Throws system errors. */
 export function exportFiles(): string[] {
-  const names = namesIn(exportsDirectory).filter((name) => name.endsWith('.exports') && !name.startsWith('.'));
-  const files = [exportsFile, ...names.sort().map((name) => join(exportsDirectory, name))];
+  const files = [exportsFile, ...filesIn(exportsDirectory, /^[^.].*\.exports$/s)];
   return files.filter((file) => !statSync(file, { throwIfNoEntry: false })?.isDirectory());
 }
 

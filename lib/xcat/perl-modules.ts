@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn, readLocalFile } from '../host/files/local-file';
+import { filesIn, readLocalFile } from '../host/files/local-file';
 import { type LoadedModules, loadModules } from '../host/programs/perl';
 import type { Deadline } from '../ocf/deadline';
 import type { DatabaseEngine } from './layout';
@@ -23,9 +23,8 @@ const drivers: Readonly<Record<DatabaseEngine, readonly [string, ...string[]]>> 
  * are not loaded, because some of them open tables at load time. @throws Error if Perl does not run.
  */
 export async function modulesInUse(database: DatabaseEngine, deadline: Deadline): Promise<string[]> {
-  const sources = ['xCAT', 'xCAT_plugin', 'xCAT_monitoring'].flatMap((place) =>
-    namesIn(join(directory, place)).flatMap((name) => (name.endsWith('.pm') ? [join(directory, place, name)] : [])),
-  );
+  const places = ['xCAT', 'xCAT_plugin', 'xCAT_monitoring'];
+  const sources = places.flatMap((place) => filesIn(join(directory, place), /\.pm$/));
   const ofDaemon = modulesIn(daemon).filter((name) => !name.startsWith('xCAT_'));
   const ofOthers = sources.flatMap(modulesIn).filter((name) => !name.startsWith('xCAT'));
   const named = [...new Set([...drivers[database], ...ofDaemon, ...ofOthers])];

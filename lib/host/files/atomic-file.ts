@@ -9,6 +9,7 @@ import {
   openSync,
   realpathSync,
   renameSync,
+  rmdirSync,
   rmSync,
   type Stats,
   statSync,
@@ -16,7 +17,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { errnoOf, withPathInErrors } from '../../ocf/failure';
+import { attempt, errnoOf, withPathInErrors } from '../../ocf/failure';
 import { run } from '../programs/run';
 import { jsonValue } from './json';
 import { readLocalFile } from './local-file';
@@ -81,6 +82,12 @@ export function discardUnfinished(path: string): void {
 export function removeFile(path: string): void {
   discardUnfinished(path);
   rmSync(path, { force: true });
+}
+
+/** Like removeFile, but also removes the file's directory if that is empty now. */
+export function removeDropIn(path: string): void {
+  removeFile(path);
+  attempt(() => rmdirSync(dirname(path)), 'ENOTEMPTY', 'ENOENT');
 }
 
 /** Resolves symbolic links, even if the target does not exist. Throws system errors, including ELOOP. */

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { attempt } from '../../ocf/failure';
 import { decodeLossless } from './lossless-text';
 
@@ -34,4 +35,10 @@ export function readLocalFile(path: string, encoding?: 'latin1'): string | undef
 /** Lists a local directory. Returns an empty list if it does not exist. */
 export function namesIn(directory: string): string[] {
   return existsSync(directory) ? readdirSync(directory) : [];
+}
+
+/** The paths in a local directory whose names match, sorted. By default, those that are not hidden. */
+export function filesIn(directory: string, names = /^[^.]/): string[] {
+  const matching = namesIn(directory).filter((name) => names.test(name));
+  return matching.sort().map((name) => join(directory, name));
 }

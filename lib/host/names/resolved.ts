@@ -1,8 +1,6 @@
-import { existsSync, rmdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
-import { attempt } from '../../ocf/failure';
-import { putFile, removeFile } from '../files/atomic-file';
+import { putFile, removeDropIn } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { sameIp } from '../network/ip-address';
 import { runOk } from '../programs/run';
@@ -30,8 +28,7 @@ export async function hideFromResolved(virtual: readonly string[], deadline: Dea
 /** Undoes hideFromResolved. @throws Failure as runOk; system errors. */
 export async function releaseResolved(deadline: Deadline): Promise<void> {
   const wasHidden = existsSync(dropIn);
-  removeFile(dropIn);
-  attempt(() => rmdirSync(dirname(dropIn)), 'ENOTEMPTY', 'ENOENT');
+  removeDropIn(dropIn);
   // resolved never reads its own file, so then a restart would change nothing. A stop must not wait for it: the host may be shutting down.
   if (wasHidden && !belongsToResolved()) await restartResolved(['--no-block'], deadline);
 }

@@ -1,9 +1,7 @@
-import { rmdirSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { attempt } from '../../ocf/failure';
-import { putFile, removeFile } from '../files/atomic-file';
+import { basename, join } from 'node:path';
+import { putFile, removeDropIn } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
-import { namesIn, readLocalFile } from '../files/local-file';
+import { filesIn, readLocalFile } from '../files/local-file';
 
 // When systemd-networkd restarts or reconfigures an interface, it removes the addresses that it did not add. It reads its files at a restart
 // or reload, so a drop-in protects them without a reload of our own.
@@ -54,10 +52,8 @@ export async function protectFromNetworkd(addresses: readonly { readonly nic: st
     if (readLocalFile(dropIn) === text) continue;
     await putFile(dropIn, text);
   }
-  for (const name of namesIn(runtimeDirectory).filter((one) => one.endsWith('.network.d'))) {
-    const dropIn = join(runtimeDirectory, name, dropInName);
-    if (links.some((link) => link.dropIn === dropIn)) continue;
-    removeFile(dropIn);
-    attempt(() => rmdirSync(dirname(dropIn)), 'ENOTEMPTY');
+  for (const directory of filesIn(runtimeDirectory, /\.network\.d$/)) {
+    const dropIn = join(directory, dropInName);
+    if (!links.some((link) => link.dropIn === dropIn)) removeDropIn(dropIn);
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { replaceFile } from '../files/atomic-file';
-import { namesIn, readLocalFile } from '../files/local-file';
+import { filesIn, readLocalFile } from '../files/local-file';
 import { familyOf } from '../network/ip-address';
 import { run, runOk } from '../programs/run';
 import { nfsSetting } from './settings';
@@ -27,10 +27,6 @@ export function lockHoldersDirectory(): string {
 /** The directory for the lists of notifyLockHolders. It is below statd's directory to inherit the SELinux label. */
 function listsDirectory(): string {
   return join(statdDirectory(), 'xcatha');
-}
-
-function filesIn(directory: string): string[] {
-  return namesIn(directory).flatMap((name) => (name.startsWith('.') ? [] : join(directory, name)));
 }
 
 /** The addresses of the servers from which this host has NFSv3 mounts that can take locks. They keep lockd running. */

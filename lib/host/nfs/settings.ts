@@ -1,12 +1,9 @@
-import { join } from 'node:path';
-import { namesIn } from '../files/local-file';
+import { filesIn } from '../files/local-file';
 import { readTextFile, textLines } from '../files/text-file';
 
 /** A value of nfs.conf(5); undefined where it is not set. Throws system errors. */
 export function nfsSetting(section: string, key: string): string | undefined {
-  const directory = '/etc/nfs.conf.d';
-  const more = namesIn(directory).filter((name) => name.endsWith('.conf'));
-  const files = ['/etc/nfs.conf', ...more.sort().map((name) => join(directory, name))];
+  const files = ['/etc/nfs.conf', ...filesIn('/etc/nfs.conf.d', /\.conf$/)];
   let current: string | undefined;
   let found: string | undefined;
   for (const line of files.flatMap((file) => textLines(readTextFile(file) ?? ''))) {

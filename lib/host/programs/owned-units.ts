@@ -1,7 +1,7 @@
-import { existsSync, mkdirSync, readdirSync, rmdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readdirSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { removeFile, replaceFile } from '../files/atomic-file';
+import { putFile, removeFile, replaceFile } from '../files/atomic-file';
 import { jsonValue, withFields } from '../files/json';
 import { namesIn, readLocalFile } from '../files/local-file';
 import { stallTimeoutMs } from '../standstill';
@@ -49,8 +49,7 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   const toWrite = wanted.filter((one) => !isUpToDate(one));
   for (const { unit, text, obsolete } of toWrite) {
     if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
-    mkdirSync(dropInDirectory(unit), { recursive: true, mode: 0o755 });
-    await replaceFile(dropInFile(unit), text);
+    await putFile(dropInFile(unit), text);
   }
   const known = withFields<Readonly<Record<string, string>>>(jsonValue(readLocalFile(loadedUnitsFile)), {}) ?? {};
   const unread = wanted.filter(({ unit, text }) => known[unit] !== text);
@@ -108,8 +107,7 @@ export function ownedUnitsNow(): string[] {
 /** Adds permanent [Service] settings to a unit. Returns the path of the drop-in. @throws Failure as runOk; system errors. */
 export async function configureUnit(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
   const file = permanentFile(unit);
-  mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
-  await replaceFile(file, permanentText(settings));
+  await putFile(file, permanentText(settings));
   await reloadUnits(deadline);
   return file;
 }

@@ -1,7 +1,5 @@
-import { existsSync, mkdirSync, rmdirSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { attempt } from '../../ocf/failure';
-import { removeFile, replaceFile } from '../files/atomic-file';
+import { existsSync } from 'node:fs';
+import { putFile, removeDropIn } from '../files/atomic-file';
 
 // Two drop-ins make a socket start and stop with its service. From the moment that systemd is asked to stop the service, the socket
 // activates nothing, so clients cannot cancel the stop. Changes take effect when systemd reloads.
@@ -26,15 +24,11 @@ export function isTied(tie: SocketTie): boolean {
 /** Throws system errors. */
 export async function tieSocket(tie: SocketTie): Promise<void> {
   for (const [file, setting] of dropIns(tie)) {
-    mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
-    await replaceFile(file, `# Written by xcatha-setup: the socket runs only with its service.\n[Unit]\n${setting}\n`);
+    await putFile(file, `# Written by xcatha-setup: the socket runs only with its service.\n[Unit]\n${setting}\n`);
   }
 }
 
 /** Throws system errors. */
 export function untieSocket(tie: SocketTie): void {
-  for (const [file] of dropIns(tie)) {
-    removeFile(file);
-    attempt(() => rmdirSync(dirname(file)), 'ENOENT', 'ENOTEMPTY');
-  }
+  for (const [file] of dropIns(tie)) removeDropIn(file);
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { iniSetting } from '../files/ini-file';
-import { namesIn, readLocalFile } from '../files/local-file';
+import { filesIn, readLocalFile } from '../files/local-file';
 import { runOk } from './run';
 
 // The dependencies between units, as systemd has loaded them. All names have their suffix.
@@ -124,13 +124,11 @@ export function templateName(id: string): string {
 }
 
 function readBusServices(): BusService[] {
-  const files = busDirectories.flatMap((directory) => namesIn(directory).map((name) => join(directory, name)));
-  return files
-    .filter((file) => file.endsWith('.service'))
-    .map((file) => {
-      const setting = (key: string) => iniSetting([file], 'D-BUS Service', key)?.value;
-      // systemctl would fail on a name that no unit can have.
-      const unit = setting('SystemdService')?.match(/^[\w:.\\-]+(@[\w:.\\-]+)?\.[a-z]+$/)?.[0];
-      return { file, name: setting('Name') ?? '', unit };
-    });
+  const files = busDirectories.flatMap((directory) => filesIn(directory, /\.service$/));
+  return files.map((file) => {
+    const setting = (key: string) => iniSetting([file], 'D-BUS Service', key)?.value;
+    // systemctl would fail on a name that no unit can have.
+    const unit = setting('SystemdService')?.match(/^[\w:.\\-]+(@[\w:.\\-]+)?\.[a-z]+$/)?.[0];
+    return { file, name: setting('Name') ?? '', unit };
+  });
 }

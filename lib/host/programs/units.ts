@@ -1,8 +1,7 @@
-import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
-import { namesIn } from '../files/local-file';
+import { filesIn, namesIn } from '../files/local-file';
 import { endStandstill, patientAction, stallTimeoutMs } from '../standstill';
 import { areHeldUp, hasStorageStalled } from '../storage/stuck-child';
 import { hasEnded } from './processes';
@@ -273,9 +272,8 @@ export async function disableUnits(units: readonly string[], deadline: Deadline)
  * Returns the units that have a boot link. It reads the directories, because asking systemd about all units would cost a takeover 0.2 s.
  */
 function bootLinks(): ReadonlySet<string> {
-  const targets = ['/etc/systemd/system', '/run/systemd/system'].flatMap((directory) =>
-    namesIn(directory).flatMap((name) => (/\.(wants|requires)$/.test(name) ? [join(directory, name)] : [])),
-  );
+  const directories = ['/etc/systemd/system', '/run/systemd/system'];
+  const targets = directories.flatMap((directory) => filesIn(directory, /\.(wants|requires)$/));
   // The last two: SUSE.
   const runlevels = ['/etc/rcS.d', '/etc/rc3.d', '/etc/rc5.d', '/etc/init.d/rc3.d', '/etc/init.d/rc5.d'];
   const scripts = runlevels.flatMap(namesIn).filter((name) => /^S\d\d/.test(name));
