@@ -1,7 +1,7 @@
 import { run } from '../host/programs/run';
 import { forget, recall, remember } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
-import { succeeds } from '../ocf/failure';
+import { attempt, succeeds } from '../ocf/failure';
 import { degradedPrefix, deleteAttribute, nodeAttributes, setAttribute } from './node-attributes';
 
 /*
@@ -58,12 +58,8 @@ export async function withdrawDegraded(action: ClusterAction, deadline: Deadline
     const target = { node, deadline: deadline.within(toolMs) };
     if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);
-    try {
-      if (left.length > 0) remember(memoryOf(resource), left);
-      else forget(memoryOf(resource));
-    } catch {
-      // /run is full: the attribute is deleted once more by the next call.
-    }
+    // If /run is full, the attribute is deleted once more by the next call.
+    attempt(() => (left.length > 0 ? remember(memoryOf(resource), left) : forget(memoryOf(resource))));
   }
 }
 

@@ -1,5 +1,4 @@
-import { readLocalFile } from '../host/files/local-file';
-import { findProcesses } from '../host/programs/processes';
+import { findProcesses, programName } from '../host/programs/processes';
 import { run } from '../host/programs/run';
 
 /** Whether Pacemaker runs on this node; also while it is just starting or stopping, when the cluster may not answer. */
@@ -9,7 +8,7 @@ export function pacemakerRuns(): boolean {
 
 /** Whether Pacemaker's fencer has started this process. The kernel keeps 15 characters of a program's name. */
 export function isChildOfFencer(): boolean {
-  return readLocalFile(`/proc/${process.ppid}/comm`)?.trim() === 'pacemaker-fence';
+  return programName(process.ppid) === 'pacemaker-fence';
 }
 
 /** Whether a node is in this node's partition; false also when the cluster cannot be asked. */

@@ -30,7 +30,8 @@ export function readSmallFile(path: string): { readonly bytes: Buffer; readonly 
   }
 }
 
-function readAtMost(path: string, limit: number): Buffer {
+/** Throws system errors. */
+export function readAtMost(path: string, limit: number): Buffer {
   const descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const buffer = Buffer.alloc(limit);

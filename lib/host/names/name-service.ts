@@ -47,12 +47,8 @@ export function nameSettings(ip: string, hostname: string | undefined, setNamese
 export function hostsEntry(ip: string, hostname: string, path = hostsFile): NameSetting {
   const short = hostname.split('.')[0] ?? hostname;
   const line = short === hostname ? `${ip} ${hostname}` : `${ip} ${hostname} ${short}`;
-  return {
-    where: path,
-    what: `the entry of ${hostname}`,
-    edited: (text) => (text !== undefined && namesAddress(text, ip, hostname) ? text : withLineInBlock(text, line)),
-    present: (text) => namesAddress(text, ip, hostname),
-  };
+  const present = (text: string) => namesAddress(text, ip, hostname);
+  return { where: path, what: `the entry of ${hostname}`, edited: addingLine(line, present), present };
 }
 
 /** Makes the address the first name server. Only other virtual addresses may precede it. */
@@ -64,12 +60,7 @@ export function firstNameserver(ip: string, path = resolvFile): NameSetting {
     const ours = nameserversOf(linesInBlock(text, owner).join('\n'));
     return at >= 0 && servers.slice(0, at).every((server) => ours.includes(server));
   };
-  return {
-    where: path,
-    what: line,
-    edited: (text) => (text !== undefined && present(text) ? text : withLineInBlock(text, line)),
-    present,
-  };
+  return { where: path, what: line, edited: addingLine(line, present), present };
 }
 
 /** Host names are looked up in files before DNS, and not through systemd-resolved, which does not know the virtual address. */
@@ -85,18 +76,18 @@ export function filesBeforeDns(path = nsswitchFile): NameSetting {
   return { where: path, what: usual, edited, present: filesComeFirst };
 }
 
-function withLineInBlock(text: string | undefined, line: string): string {
-  return withBlockFirst(text, owner, [...linesInBlock(text ?? '', owner), line]);
+/** The edit that adds a line to the block, unless the setting is present. */
+function addingLine(line: string, present: NameSetting['present']): NameSetting['edited'] {
+  return (text) => {
+    if (text !== undefined && present(text)) return text;
+    return withBlockFirst(text, owner, [...linesInBlock(text ?? '', owner), line]);
+  };
 }
 
 /** Whether a setting is in place; one that cannot be read is not. */
 export function isInPlace(setting: NameSetting): boolean {
-  try {
-    const text = readNameFile(setting.where);
-    return text !== undefined && setting.present(text);
-  } catch {
-    return false;
-  }
+  const text = attempt(() => readNameFile(setting.where));
+  return text !== undefined && setting.present(text);
 }
 
 /** Describes a missing setting. */

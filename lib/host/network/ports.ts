@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { attempt } from '../../ocf/failure';
-import { allProcesses, openFiles, openFileTarget } from '../programs/processes';
+import { allProcesses, openFiles, openFileTarget, procText } from '../programs/processes';
+import type { Port } from './sockets';
 
-type Protocol = 'tcp' | 'udp';
+type Protocol = Port['protocol'];
 
 /** The local ports on which processes in this network namespace listen. */
 export interface ListeningPorts {
@@ -11,9 +10,7 @@ export interface ListeningPorts {
   heldBy(pids: readonly number[], protocol: Protocol, port: number): boolean;
 }
 
-interface Socket {
-  readonly protocol: Protocol;
-  readonly port: number;
+interface Socket extends Port {
   /** The socket's link target in /proc/PID/fd. */
   readonly inode: string;
 }
@@ -73,7 +70,7 @@ export function listenersAmong(pids: readonly number[]): Listener[] {
 /** Whether clients are connected to a Unix socket on which one of these processes listens, or wait to be accepted there. */
 export function hasUnixClients(pids: readonly number[]): boolean {
   const open = new Set(pids.flatMap(openFiles).map(({ target }) => target));
-  const table = attempt(() => readFileSync('/proc/net/unix', 'utf8')) ?? '';
+  const table = procText('net/unix');
   // The flags of a listening socket, its type and state, its inode and its path. Each of its connections is listed with the same path.
   return [...table.matchAll(/ 00010000 \S+ \S+ +(\d+) (\/.*)/g)].some(
     ([, inode, path]) => open.has(`socket:[${inode}]`) && table.split(` ${path}\n`).length > 2,
@@ -84,7 +81,7 @@ export function hasUnixClients(pids: readonly number[]): boolean {
 function socketsOf(protocol: Protocol): Socket[] {
   return [protocol, `${protocol}6`].flatMap((table) => {
     // IPv6 may be switched off: no such table.
-    const [, ...lines] = (attempt(() => readFileSync(`/proc/net/${table}`, 'utf8')) ?? '').split('\n');
+    const [, ...lines] = procText(`net/${table}`).split('\n');
     return lines.flatMap((line) => {
       const fields = line.trim().split(/\s+/);
       const port = fields[1]?.split(':')[1];

@@ -17,12 +17,12 @@ export function asIdentity(value: unknown): ProcessIdentity | undefined {
 
 /** The command line of a process, its words joined by blanks; empty for one that is gone or a kernel thread. */
 export function commandLine(pid: number): string {
-  return textOf(`${pid}/cmdline`).replace(/\0+$/, '').replace(/\0/g, ' ').trim();
+  return procText(`${pid}/cmdline`).replace(/\0+$/, '').replace(/\0/g, ' ').trim();
 }
 
 /** Returns a process's program name. Use it in messages, because the arguments may contain secrets. */
 export function programName(pid: number): string {
-  return textOf(`${pid}/comm`).trim();
+  return procText(`${pid}/comm`).trim();
 }
 
 /** Returns the identity of a PID, or undefined if the process is gone or a zombie. */
@@ -46,13 +46,13 @@ export function hasThreadIn(pid: number, ...states: readonly ('R' | 'D')[]): boo
 
 /** A number that grows whenever a process computes, reads or writes: the sum of its processor time and its counters of I/O. */
 export function workDone(pid: number): number {
-  const counters = [...(statFields(pid)?.slice(11, 13) ?? []), ...(textOf(`${pid}/io`).match(/\d+/g) ?? [])];
+  const counters = [...(statFields(pid)?.slice(11, 13) ?? []), ...(procText(`${pid}/io`).match(/\d+/g) ?? [])];
   return counters.reduce((sum, counter) => sum + Number(counter), 0);
 }
 
 /** How often the main thread of a process has gone to sleep. */
 export function sleepCount(pid: number): number {
-  return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(textOf(`${pid}/status`))?.[1] ?? 0);
+  return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(procText(`${pid}/status`))?.[1] ?? 0);
 }
 
 /** PF_EXITING of the kernel's linux/sched.h, as /proc/PID/stat shows it: the thread will never run its program again. */
@@ -79,12 +79,12 @@ export function withoutChildren(pids: readonly number[]): number[] {
 
 /** The fields of /proc/PID/stat (or PID/task/TID) behind the program's name (proc(5)): state, parent, ... */
 function statFields(pid: number | string): string[] | undefined {
-  const stat = textOf(`${pid}/stat`);
+  const stat = procText(`${pid}/stat`);
   return stat === '' ? undefined : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** Reads a file in /proc. Returns an empty string if the process is gone. */
-function textOf(file: string): string {
+/** Reads a file in /proc. Returns an empty string if it is missing, as when the process is gone. */
+export function procText(file: string): string {
   return attempt(() => readFileSync(`/proc/${file}`, 'utf8')) ?? '';
 }
 
@@ -93,7 +93,7 @@ function namesIn(directory: string): string[] {
 }
 
 /** Reads a link in /proc. Returns undefined if the process is gone or is a kernel thread. */
-function targetOf(link: string): string | undefined {
+export function procLink(link: string): string | undefined {
   return attempt(() => readlinkSync(`/proc/${link}`));
 }
 
@@ -113,12 +113,12 @@ export function openFiles(pid: number): { readonly fd: string; readonly target: 
 
 /** The paths of the program and the libraries that a process has loaded, and of other files that it has mapped. */
 export function mappedFiles(pid: number): string[] {
-  return [...new Set(textOf(`${pid}/maps`).match(/\/.*/g))];
+  return [...new Set(procText(`${pid}/maps`).match(/\/.*/g))];
 }
 
 /** Returns the link target of a file descriptor, or undefined if it is closed. */
 export function openFileTarget(pid: number, fd: string): string | undefined {
-  return targetOf(`${pid}/fd/${fd}`);
+  return procLink(`${pid}/fd/${fd}`);
 }
 
 /** Whether the identified process still runs. */
@@ -136,12 +136,12 @@ export function findProcesses(matches: (commandLine: string) => boolean): number
 
 /** Compares the real UID, because /proc/PID can be owned by root for another user's process (proc(5)). */
 function isOwn(pid: number): boolean {
-  return /^Uid:\s+(\d+)/m.exec(textOf(`${pid}/status`))?.[1] === String(process.getuid?.());
+  return /^Uid:\s+(\d+)/m.exec(procText(`${pid}/status`))?.[1] === String(process.getuid?.());
 }
 
 /** Returns the processes whose working directory is in one of these directories. It reads only /proc, so hung storage cannot block it. */
 export function processesBelow(directories: readonly string[]): number[] {
-  return allProcesses().filter((pid) => isBelow(targetOf(`${pid}/cwd`), directories));
+  return allProcesses().filter((pid) => isBelow(procLink(`${pid}/cwd`), directories));
 }
 
 /** Returns the processes whose working directory, root, executable or open files are in one of these directories. */
@@ -149,7 +149,7 @@ export function processesUsing(directories: readonly string[]): number[] {
   const isThere = (path: string | undefined) => isBelow(path, directories);
   return allProcesses().filter(
     (pid) =>
-      ['cwd', 'root', 'exe'].some((link) => isThere(targetOf(`${pid}/${link}`))) ||
+      ['cwd', 'root', 'exe'].some((link) => isThere(procLink(`${pid}/${link}`))) ||
       openFiles(pid).some(({ target }) => isThere(target)),
   );
 }

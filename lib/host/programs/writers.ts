@@ -1,8 +1,7 @@
-import { lstatSync, readlinkSync, statSync } from 'node:fs';
+import { lstatSync, statSync } from 'node:fs';
 import { attempt } from '../../ocf/failure';
-import { readLocalFile } from '../files/local-file';
 import { isBelow } from '../files/paths';
-import { allProcesses, ancestors, openFiles, openFileTarget, programName } from './processes';
+import { allProcesses, ancestors, openFiles, openFileTarget, procLink, procText, programName } from './processes';
 
 /** A process that would go on writing to a path's old content after something is mounted over the path. */
 export interface Writer {
@@ -20,7 +19,7 @@ export interface Writer {
 export function writersOf(paths: readonly string[]): Writer[] {
   return allProcesses().flatMap((pid) => {
     const file = openFiles(pid).find(({ fd, target }) => isBelow(target, paths) && isWritable(pid, fd));
-    const place = file?.target ?? attempt(() => readlinkSync(`/proc/${pid}/cwd`));
+    const place = file?.target ?? procLink(`${pid}/cwd`);
     if (place === undefined || !isBelow(place, paths)) return [];
     return [{ pid, program: programName(pid), unit: unitOf(pid), place, link: file ? `fd/${file.fd}` : 'cwd' }];
   });
@@ -49,6 +48,6 @@ function isWritable(pid: number, fd: string): boolean {
 }
 
 function unitOf(pid: number): string | undefined {
-  const groups = attempt(() => readLocalFile(`/proc/${pid}/cgroup`)) ?? '';
+  const groups = procText(`${pid}/cgroup`);
   return /:\/system\.slice\/(?:[^/\n]+\.slice\/)*([^/\n]+)\.service(?:\/|$)/m.exec(groups)?.[1];
 }

@@ -1,6 +1,7 @@
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isSkipped } from '../../host/files/path-lookup';
+import { readAtMost } from '../../host/files/text-file';
 import { attempt } from '../../ocf/failure';
 import type { Row } from '../client';
 import { pathsIn } from '../data-paths';
@@ -92,13 +93,5 @@ export function unfinishedImages(tables: TableRows, directory: string): Unfinish
 /** packimage makes an archive readable only when it is complete, and mksquashfs writes its superblock last. */
 function isUnfinished(path: string): boolean {
   if ((statSync(path).mode & 0o077) === 0) return true;
-  if (!path.endsWith('.sfs')) return false;
-  const magic = Buffer.alloc(4);
-  const file = openSync(path, 'r');
-  try {
-    readSync(file, magic);
-  } finally {
-    closeSync(file);
-  }
-  return magic.toString() !== 'hsqs';
+  return path.endsWith('.sfs') && readAtMost(path, 4).toString() !== 'hsqs';
 }

@@ -1,6 +1,5 @@
 import { wordsOf } from '../../ocf/parameters';
-import type { PairAddresses } from './host-naming';
-import { hostNaming, type ResolvedNames } from './host-naming';
+import { hostNaming, type PairAddresses, type ResolvedNames } from './host-naming';
 import { enabledRows, type TableRows } from './rows';
 
 // Settings that name a physical host, and that no virtual address can replace: they grant access to a machine, or rely on a service that
