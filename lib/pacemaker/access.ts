@@ -1,5 +1,5 @@
 import { readLocalFile } from '../host/files/local-file';
-import { type CommandResult, failureText, type RunOptions, run } from '../host/programs/run';
+import { type CommandResult, failureText, missingProgram, type RunOptions, run } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { type Cib, parseCib } from './cib';
@@ -19,14 +19,9 @@ export function runTool(
   access: ClusterAccess,
   options: Pick<RunOptions, 'input' | 'timeoutMs'> = {},
 ): Promise<CommandResult> {
-  return run(program, args, {
-    ...options,
-    ...(access.deadline ? { deadline: access.deadline } : {}),
-    env: {
-      ...(access.cibFile ? { CIB_file: access.cibFile } : {}),
-      ...(access.home ? { HOME: access.home } : {}),
-    },
-  });
+  const { cibFile, home, deadline } = access;
+  const env = { ...(cibFile && { CIB_file: cibFile }), ...(home && { HOME: home }) };
+  return run(program, args, { ...options, deadline, env });
 }
 
 /** Like runTool, but the tool must succeed. @throws Failure `missing-program` (5), `cluster-refused` with the tool's error. */
@@ -43,7 +38,7 @@ export async function runToolOk(
 
 /** Converts the result of a failed tool to a Failure that quotes its error. */
 export function toolFailure(program: string, result: CommandResult): Failure {
-  return result.missing ? missingTool(program) : new Failure('cluster-refused', plainText(failureText(result)));
+  return result.missing ? missingProgram(program) : new Failure('cluster-refused', failureText(result));
 }
 
 /** The advice has a caveat because a single node has no quorum, so Pacemaker would stop the running resources. */
@@ -53,11 +48,11 @@ export const startAdvice =
 /** Reads the configuration. @throws Failure `missing-program` (5), `cluster-down` when the cluster does not answer. */
 export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {
   const result = await runTool('cibadmin', ['--query'], access, { timeoutMs: 15_000 });
-  if (result.missing) throw missingTool('cibadmin');
+  if (result.missing) throw missingProgram('cibadmin');
   if (result.code !== 0) {
     throw new Failure(
       'cluster-down',
-      `the cluster does not answer on this node (${plainText(failureText(result))}): ${startAdvice}`,
+      `the cluster does not answer on this node (${failureText(result)}): ${startAdvice}`,
     );
   }
   return parseCib(result.stdout);
@@ -80,7 +75,7 @@ export async function clusterAtRest(limitMs: number, stop?: AbortSignal): Promis
   const deadline = Deadline.in(limitMs);
   const args = ['--wait', `--timeout=${Math.min(Math.ceil(limitMs / 1000), longestWaitSeconds)}s`];
   do {
-    const { code } = await run('crm_resource', args, { timeoutMs: deadline.remaining() + 5000, ...(stop && { stop }) });
+    const { code } = await run('crm_resource', args, { timeoutMs: deadline.remaining() + 5000, stop });
     if (code !== timedOut) return code === 0;
     const dc = /: (\S+)$/m.exec((await run('crmadmin', ['--dc_lookup'], { timeoutMs: 5000 })).stdout)?.[1];
     if (dc !== undefined && (await isIdleDc(dc))) return true;
@@ -100,13 +95,4 @@ const savedFile = '/var/lib/pacemaker/cib/cib.xml';
 export async function savedCib(): Promise<Cib | undefined> {
   const text = readLocalFile(savedFile);
   return text === undefined ? undefined : parseCib(text);
-}
-
-function missingTool(program: string): Failure {
-  return new Failure('missing-program', `${program} is not installed on this node`);
-}
-
-/** Removes the colour codes that crm prints even without a terminal. */
-function plainText(text: string): string {
-  return text.replace(/\x1b\[[\d;]*m/g, '');
 }

@@ -135,11 +135,6 @@ export function fencingState(cib: Cib): { readonly enabled: boolean; readonly of
   return { enabled: off === undefined, offBy: off ?? 'stonith-enabled' };
 }
 
-/** Whether a duration is set and not zero. */
-export function isNonZeroDuration(text = '0'): boolean {
-  return !/^0\D*$/.test(text);
-}
-
 /** Returns all primitives, including those in groups and clones. */
 export function primitives(cib: Cib): XmlElement[] {
   return descendants(childOf(cib.configuration, 'resources'), 'primitive');

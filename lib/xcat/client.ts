@@ -109,11 +109,8 @@ export type Row = Readonly<Record<string, string>>;
 export async function readTable(table: string, deadline: Deadline): Promise<Row[]> {
   const answer = await ask('tabdump', [table], deadline);
   const failure = answer.code === 0 ? undefined : requestFailure(answer);
-  if (
-    failure?.id === 'xcatd-certificates' ||
-    (failure && /Permission denied for request/.test(answer.stdout + answer.stderr))
-  )
-    throw failure;
+  const isDenied = failure && /Permission denied for request/.test(answer.stdout + answer.stderr);
+  if (isDenied || failure?.id === 'xcatd-certificates') throw failure;
   return rowsIn(answer, table);
 }
 

@@ -174,7 +174,7 @@ function* freePriorities(taken: readonly string[]): Generator<string, never> {
 }
 
 /** Returns the command that sets an attribute. An empty value clears it. */
-export function changeCommand({ table, object, attribute, wanted }: Omit<AttributeChange, 'found'>): string[] {
+export function changeCommand({ table, object, attribute, wanted }: AttributeChange): string[] {
   const change = `${attribute}=${wanted}`;
   if (table === 'site') return ['chdef', '-t', 'site', change];
   if (table === 'networks') return ['chdef', '-t', 'network', '-o', object, change];
@@ -182,13 +182,9 @@ export function changeCommand({ table, object, attribute, wanted }: Omit<Attribu
   return ['chtab', `${keyColumnOf(table)}=${object}`, `${table}.${change}`];
 }
 
-/** Sets an attribute. Needs a running xcatd. @throws Failure `xcat-change`. */
-export function changeAttribute(
-  place: Pick<AttributeChange, 'table' | 'object' | 'attribute'>,
-  value: string,
-  deadline: Deadline,
-): Promise<void> {
-  return runChange(changeCommand({ ...place, wanted: value }), deadline);
+/** Gives an attribute the value that it had before a change. Needs a running xcatd. @throws Failure `xcat-change`. */
+export function restoreAttribute(change: AttributeChange, deadline: Deadline): Promise<void> {
+  return runChange(changeCommand({ ...change, wanted: change.found }), deadline);
 }
 
 /** Enters a rule into the policy table. Needs a running xcatd. @throws Failure `xcat-change`. */

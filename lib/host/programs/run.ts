@@ -29,7 +29,7 @@ export interface CommandResult {
 export interface RunOptions {
   /** Time limit in ms; the deadline, when given too, can only shorten it. */
   readonly timeoutMs?: number;
-  readonly deadline?: Deadline;
+  readonly deadline?: Deadline | undefined;
   /** Added to the plain environment that every command gets. */
   readonly env?: Readonly<Record<string, string>>;
   /** Text for the command's standard input; without one it reads nothing. */
@@ -163,10 +163,12 @@ export async function runOk(
 ): Promise<CommandResult> {
   const result = await run(program, args, options);
   if (result.code === 0) return result;
-  if (result.missing) {
-    throw new Failure('missing-program', `${program} is not installed on this node`);
-  }
+  if (result.missing) throw missingProgram(program);
   throw new Failure(result.timedOut ? 'command-timeout' : 'command-failed', failureText(result));
+}
+
+export function missingProgram(program: string): Failure {
+  return new Failure('missing-program', `${program} is not installed on this node`);
 }
 
 /** A failed command in one line: how it ended, and the error in its output. */

@@ -4,7 +4,6 @@ import {
   clusterProperty,
   isBannedFrom,
   isDisabled,
-  isNonZeroDuration,
   isTrue,
   primitives,
   valuesOf,
@@ -155,8 +154,8 @@ export function fencingProperty(cib: Cib, name: string): string | undefined {
 }
 
 export function hasWatchdog(cib: Cib): boolean {
-  const time = fencingProperty(cib, 'watchdog-timeout');
-  return isTrue(clusterProperty(cib, 'have-watchdog')) && isNonZeroDuration(time);
+  const isTimeoutZero = /^0\D*$/.test(fencingProperty(cib, 'watchdog-timeout') ?? '0');
+  return isTrue(clusterProperty(cib, 'have-watchdog')) && !isTimeoutZero;
 }
 
 /** Whether a device does anything to its target when it is asked for "off", as every device behind the arbiter is. */

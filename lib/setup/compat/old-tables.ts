@@ -9,7 +9,7 @@ import { type RemovalContext, StepPlan } from '../../steps/step';
 import { cfglocFile } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { xcatdUnit } from '../../xcat/layout';
-import { type AttributeChange, changeAttribute } from '../../xcat/tables';
+import { type AttributeChange, restoreAttribute } from '../../xcat/tables';
 import { putCfgloc } from '../steps/database';
 
 /**
@@ -69,7 +69,7 @@ export async function restoreOldTables(context: RemovalContext, progress: (text:
   if (!attributes || attributes.changed.length === 0) return;
   progress('starting xcatd');
   await startXcatd(attributes.database);
-  for (const one of attributes.changed) await changeAttribute(one, one.found, Deadline.in(changeMs));
+  for (const one of attributes.changed) await restoreAttribute(one, Deadline.in(changeMs));
   await stopXcatd();
 }
 
