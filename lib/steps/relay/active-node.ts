@@ -8,23 +8,18 @@ import type { SetupOptions } from '../../site/options';
 import { Refusal } from '../../site/refusal';
 import { isMountedElsewhere, siteQuestions } from '../../site/site';
 import { isSetUp } from '../../xcat/records/local-set';
-import { NoAnswer, sendRequest } from './channel';
+import { sendRequest } from './channel';
 import { type RelayedView, type RelayRequests, viewShape } from './protocol';
 
 const lookMs = 60_000;
 
-/** Sends a request from `node` to the active node, and returns the answer. @throws NoAnswer; Error. */
-export async function askActiveNode<Name extends keyof RelayRequests>(
+/** Sends a request from `node` to the active node, and returns the answer. @throws as sendRequest. */
+export function askActiveNode<Name extends keyof RelayRequests>(
   node: string,
   name: Name,
   details: RelayRequests[Name],
 ): Promise<unknown> {
-  try {
-    return await sendRequest(node, { name, details });
-  } catch (error) {
-    if (!(error instanceof NoAnswer)) throw error;
-    throw new NoAnswer(`${error.message}: install this release of xcatha there, and run xcatha-setup there`);
-  }
+  return sendRequest(node, { name, details });
 }
 
 /**

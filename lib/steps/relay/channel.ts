@@ -24,10 +24,7 @@ const answerShape = fields({ value: anything, error: optional(anyText) });
 
 type Handler = (node: string, request: unknown) => Promise<unknown>;
 
-/** The active node has not answered in time. */
-export class NoAnswer extends Error {}
-
-/** Sends a request from this node, and returns the answer. @throws NoAnswer; Error with what has failed on the active node. */
+/** Sends a request from this node, and returns the answer. @throws Error if there is none, or with what has failed on the active node. */
 export async function sendRequest(node: string, request: object): Promise<unknown> {
   const keys = newKeys();
   const message = messageText('request', [keys.getPublicKey(), pack(request)]);
@@ -43,7 +40,8 @@ export async function sendRequest(node: string, request: object): Promise<unknow
       // A late answer to a killed run, or the cleanup of such an answer, has replaced this request.
       await write(node, message);
     }
-    throw new NoAnswer(`no answer from the active node within ${answerMs / 1000} s`);
+    const advice = 'install this release of xcatha there, and run xcatha-setup there';
+    throw new Error(`no answer from the active node within ${answerMs / 1000} s: ${advice}`);
   } finally {
     await remove(node);
   }
