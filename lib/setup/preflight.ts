@@ -130,13 +130,16 @@ class Problems {
 /** What every phase of the preflight works with. */
 interface Survey {
   readonly options: SetupOptions;
+  readonly earlier: Journal | undefined;
+  readonly relayed: RelayedView | undefined;
   readonly site: Site;
   readonly deadline: Deadline;
   readonly problems: Problems;
 }
 
+/** Each phase adds its results to those of the phase before. */
 type Host = Awaited<ReturnType<typeof examineHost>> & { readonly storage: StorageFacts };
-type Membership = ReturnType<typeof membershipOf>;
+type Member = ReturnType<typeof withMembership>;
 
 /**
  * Checks the node, the cluster and the shared directory without changing anything, and builds the context of the set-up. If a preliminary
@@ -154,19 +157,19 @@ export async function preflight(
   const relayed = await relayedView(options);
   waiting('checking this node, the cluster and the shared directory');
   const deadline = Deadline.in(lookMs);
-  const survey = { options, site: setupQuestions(deadline, options), deadline, problems: new Problems() };
-  const host = await examineHost(survey, earlier, relayed);
-  const { cluster, drbd, storage } = host;
+  const site = setupQuestions(deadline, options);
+  const host = await examineHost({ options, earlier, relayed, site, deadline, problems: new Problems() });
+  const { cluster, drbd, storage, problems } = host;
   waiting("checking xCAT's tables, its database and its files");
-  survey.problems.add(...(await softwareProblems(options, valueIfKnown(await survey.site.cfgloc()), deadline)));
-  if (storage) return admit(survey, { ...host, storage }, earlier, log);
-  if (survey.problems.any) throw survey.problems.refusal();
+  problems.add(...(await softwareProblems(options, valueIfKnown(await site.cfgloc()), deadline)));
+  if (storage) return admit({ ...host, storage }, log);
+  if (problems.any) throw problems.refusal();
   return drbd ? preliminaryDrbdStep(options, cluster, drbd, earlier, log) : preliminaryFencingStep(options, cluster);
 }
 
 /** Checks what does not depend on the data set. `storage` is undefined if a preliminary step must mount it. @throws XcatMissing; Refusal. */
-async function examineHost(survey: Survey, earlier: Journal | undefined, relayed: RelayedView | undefined) {
-  const { options, site, deadline, problems } = survey;
+async function examineHost(survey: Survey) {
+  const { options, earlier, relayed, site, deadline, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(survey));
   const placed = await problems.attempt(() => placeVip(site, options));
   await problems.attempt(() => checkTemplates(options.templates, options.drbd === undefined ? [] : [drbdClone(false)]));
@@ -185,17 +188,17 @@ async function examineHost(survey: Survey, earlier: Journal | undefined, relayed
   // What this run installs itself is not a problem.
   if (!installable || options.xcatInstall === undefined) problems.add(...missing);
   if (!examined || !placed || problems.any) throw problems.refusal();
-  return { ...examined, ...placed, drbd, storage, relayed };
+  return { ...survey, ...examined, ...placed, drbd, storage };
 }
 
 /** Checks that this node can create the data set, or join it, and builds the context. @throws Refusal. */
-async function admit(survey: Survey, host: Host, earlier: Journal | undefined, log: Log): Promise<DrbdContext> {
-  const { options, site, deadline, problems } = survey;
+async function admit(host: Host, log: Log): Promise<DrbdContext> {
+  const { options, earlier, site, deadline, problems } = host;
   const { directory, database, restore } = options;
   const { cluster, parameters, storage, drbd, address } = host;
   const { node, clusterNodes, cib } = cluster;
   const { manifest, origin } = storage;
-  const member = membershipOf(options, host, earlier, requiredValue(await site.ownSet()));
+  const member = withMembership(host, requiredValue(await site.ownSet()));
   const { records, interrupted } = member;
   const former = options.former ?? member.ownRecord?.former;
   const { hosts: found } = valueOrSkip(await site.names());
@@ -204,7 +207,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     ? withHostRenamed(found, former, { ip: options.ip, hostname: options.hostname ?? former.hostname })
     : found;
 
-  const engines = await examineDatabase(survey, host, hosts);
+  const engines = await examineDatabase(host, hosts);
   const resolved = await problems.attempt(() =>
     resolveOptions(withDrbd(options, drbd, clusterNodes), member.living, hosts),
   );
@@ -220,8 +223,8 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     { options, cluster, manifest, realDirectory: storage.real, records, interrupted, needed },
     deadline,
   );
-  await checkAgreement(survey, host, member, resolved, hosts);
-  await checkStorage(survey, host, member, resolved);
+  await checkAgreement(member, resolved, hosts);
+  await checkStorage(member, resolved);
   const further = await examineExtraVips(options, {
     ...cluster,
     main: { ip: options.ip, hostname: resolved.hostname },
@@ -235,7 +238,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
   problems.add(...further.problems);
   if (manifest && member.isNew) problems.add(...joinProblems(options, manifest, versions, member.others));
   if (problems.any) throw problems.refusal();
-  const unusedNodes = await countUnusedNodes(survey, host, member);
+  const unusedNodes = await countUnusedNodes(member);
 
   const set = manifest?.set ?? drbd?.record.set ?? restore?.set ?? randomUUID();
   const journal = earlier?.unfinished
@@ -243,7 +246,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     : Journal.begin({ options, mode: manifest ? 'join' : 'create', node, set }, member.former);
   const accounts = valueOrSkip(await site.accounts());
   const findings = [
-    ...(await hostWarnings(survey, host, further.warnings)),
+    ...(await hostWarnings(host, further.warnings)),
     ...accountWarnings({ origin, records, node, accounts, directory }),
   ];
   const inventory = manifest || restore ? undefined : await site.inventory();
@@ -280,7 +283,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     registered: parameters !== undefined,
     banned: bannedNodes(cib),
     registeredAttach: host.registeredAttach,
-    findsOwnNic: parameters !== undefined && host.registeredNic === undefined,
+    findsOwnNic: parameters !== undefined && parameters['xcat-vip']?.nic === undefined,
     hasWatchdog: hasWatchdog(cib),
     addsLaterResources: host.addsLaterResources || further.addsResources,
     manifest,
@@ -303,7 +306,7 @@ async function admit(survey: Survey, host: Host, earlier: Journal | undefined, l
     hold: new OwnerLease(directory, node, log),
     warnings: [
       ...findings.flatMap((one) => (one?.remedy ? [findingMessage(one)] : [])),
-      ...(await firewallWarnings(site, survey.deadline)),
+      ...(await firewallWarnings(site, deadline)),
       ...host.fencingWarnings,
       ...extras.warnings,
     ],
@@ -322,12 +325,9 @@ async function resolveExtras(found: ShareFacts, deadline: Deadline): Promise<Ext
 }
 
 /** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
-function membershipOf(
-  { restore }: SetupOptions,
-  { cluster, parameters, storage }: Host,
-  earlier: Journal | undefined,
-  localSet: string | undefined,
-) {
+function withMembership(host: Host, localSet: string | undefined) {
+  const { options, earlier, cluster, parameters, storage } = host;
+  const { restore } = options;
   const { node, clusterNodes } = cluster;
   const { manifest } = storage;
   const recorded = manifest ? storage.records.filter(({ set }) => set === manifest.set) : (restore?.records ?? []);
@@ -345,6 +345,7 @@ function membershipOf(
   // A restore stops the group first.
   const activeOn = restore ? undefined : groupNode(cluster);
   return {
+    ...host,
     localSet,
     former,
     interrupted,
@@ -365,7 +366,7 @@ function membershipOf(
 }
 
 /** Checks that the requested database can be used. Returns the present engine, and the password if the tables are to be migrated. */
-async function examineDatabase({ options, site, problems }: Survey, { storage, held }: Host, hosts: string) {
+async function examineDatabase({ options, site, problems, storage, held }: Host, hosts: string) {
   const { database, ip, restore } = options;
   const usesOwnTables = !storage.manifest && !restore?.backup;
   const engine = usesOwnTables ? await site.ownEngine() : database;
@@ -378,13 +379,8 @@ async function examineDatabase({ options, site, problems }: Survey, { storage, h
 }
 
 /** Checks that this node and its options fit the other nodes and the registered group. */
-async function checkAgreement(
-  { options, site, problems }: Survey,
-  { cluster, storage, address }: Host,
-  { localSet, records, living }: Membership,
-  resolved: ResolvedOptions,
-  hosts: string,
-): Promise<void> {
+async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: string): Promise<void> {
+  const { options, site, problems, cluster, storage, address, localSet, records, living } = member;
   const { directory, ip, restore } = options;
   if (!restore)
     problems.add(dataSetProblem(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
@@ -397,12 +393,8 @@ async function checkAgreement(
 }
 
 /** Checks that the shared directory is provided as the options say, and that this node can attach its data. */
-async function checkStorage(
-  { options, site, problems }: Survey,
-  { cluster, parameters, storage, drbd, relayed, registeredAttach }: Host,
-  { activeOn, isUnattached }: Membership,
-  { after, attach, filesystem }: ResolvedOptions,
-): Promise<void> {
+async function checkStorage(member: Member, { after, attach, filesystem }: ResolvedOptions): Promise<void> {
+  const { options, site, problems, cluster, parameters, storage, drbd, relayed, registeredAttach, activeOn } = member;
   const { directory } = options;
   const { manifest } = storage;
   if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
@@ -423,7 +415,7 @@ async function checkStorage(
   }
   if (!manifest) return;
   problems.add(databaseProblem(options, manifest));
-  if (isUnattached) {
+  if (member.isUnattached) {
     const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
     problems.add(crashProblem(attached, directory, cluster));
   }
@@ -433,11 +425,9 @@ async function checkStorage(
  * Counts the nodes in the local xCAT of a node that the pair has been waiting for. @throws Refusal if it has far more than the shared data
  * began with.
  */
-async function countUnusedNodes(
-  { options, site }: Survey,
-  { cluster, parameters, storage: { origin } }: Host,
-  { ownRecord, interrupted }: Membership,
-): Promise<number | undefined> {
+async function countUnusedNodes(member: Member): Promise<number | undefined> {
+  const { options, site, cluster, parameters, ownRecord, interrupted } = member;
+  const { origin } = member.storage;
   const isAwaited = !ownRecord && (!parameters || bannedNodes(cluster.cib).includes(cluster.node));
   if (origin?.nodes === undefined || !isAwaited || interrupted || options.giveUpOwnData) return undefined;
   const count = (await site.inventory())?.nodes ?? 0;
@@ -448,8 +438,7 @@ async function countUnusedNodes(
 
 /** Returns what may be corrected after the set-up, and so does not stop it. `ofAddresses` is listed after the main address's findings. */
 async function hostWarnings(
-  { options: { ip }, site }: Survey,
-  { findings, address, held, storage }: Host,
+  { options: { ip }, site, findings, address, held, storage }: Host,
   ofAddresses: readonly (Finding | undefined)[],
 ): Promise<(Finding | undefined)[]> {
   return [
@@ -497,7 +486,6 @@ async function examineCluster({ site, options, deadline }: Survey) {
     cluster,
     unlisted,
     parameters,
-    registeredNic: parameters?.['xcat-vip']?.nic,
     registeredAttach: parameters?.['xcat-shareddata']?.attach as AttachMode | undefined,
     findings: [...findings, ...safety],
     addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
