@@ -126,23 +126,21 @@ const newAddress: Step<Change> = {
         node,
         parameters: { [id]: besideParameters({ ip: to.ip, prefix }) },
       });
-      await setMainAddress(from, { ip: to.ip, prefix }, true);
-      await awaitActive(node);
+      await registerAddresses(change, true);
       await provisionFor(database)?.addAddress(accessAt(to.ip), Deadline.in(limitMs));
     }
     await readdressServices(change, warn);
   },
 
   async undo({ memo: change, warn }) {
-    const { from, to, prefix, node } = change;
+    const { to, node } = change;
     if (!attachedSet() || Journal.read()?.entry('attributes'))
       throw new Error(
         `${to.ip} stays until the rest is rolled back, for which the management node must run on ${node}`,
       );
     await readdressServices(reversed(change), warn);
     await adoptSiteTable(change);
-    await setMainAddress(from, { ip: to.ip, prefix }, false);
-    await awaitActive(node);
+    await registerAddresses(change, false);
     await stopExtraVips(node, [addressResourceId(to.ip)]);
     await dropOldAddress(reversed(change), warn);
   },
@@ -226,7 +224,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
 
   async run({ context, memo, note, progress, warn }) {
     const change = changeOf(context);
-    const { from, to, prefix, node, directory } = change;
+    const { from, to, node, directory } = change;
     const { records } = memo ?? context;
     await note({ ...change, records });
     await adoptSiteTable(change);
@@ -234,16 +232,13 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
       await putNodeRecord(directory, record.node, { ...record, ...to, ...(record.node !== node && { former: from }) });
     await pointToDatabase(change);
     progress(`restarting ${groupId}`);
-    await withGroupKeptOn(node, async () => {
-      await setMainAddress(to, { ip: from.ip, prefix }, false);
-      await awaitActive(node);
-    });
+    await withGroupKeptOn(node, () => registerAddresses(reversed(change), false));
     await dropOldAddress(change, warn);
   },
 
   /** Needs no running management node, since the new address may be what keeps it from starting. */
   async undo({ memo: { records, ...change }, progress }) {
-    const { from, to, prefix, node, directory, database } = change;
+    const { from, to, node, directory, database } = change;
     if (attachedSet() && from.ip !== to.ip) {
       // The database may be down; then its old address has not been dropped either.
       await provisionFor(database)
@@ -253,14 +248,13 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     for (const record of records) await putNodeRecord(directory, record.node, record);
     await pointToDatabase(reversed(change));
     progress(`restarting ${groupId}`);
-    await withGroupKeptOn(node, async () => {
-      await setMainAddress(from, { ip: to.ip, prefix }, true);
-      await awaitActive(node);
-    });
+    await withGroupKeptOn(node, () => registerAddresses(change, true));
   },
 };
 
-async function awaitActive(node: string): Promise<void> {
+/** Gives the group the address `from`, with `to` beside it if that is kept, and waits until the management node runs here. */
+async function registerAddresses({ from, to, prefix, node }: Change, isKept: boolean): Promise<void> {
+  await setMainAddress(from, { ip: to.ip, prefix }, isKept);
   await clusterAtRest(restartMs);
   if ((await clusterSituation()).activeNode !== node)
     throw new Error(`the management node does not run on ${node}: see xcatha-setup status`);
