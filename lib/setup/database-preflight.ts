@@ -7,7 +7,7 @@ import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { Refusal } from '../site/refusal';
-import { isActiveHere, type SetupContext } from '../steps/step';
+import { isActiveHere, type SetupContext, type StepRun } from '../steps/step';
 import type { DatabaseEngine } from '../xcat/layout';
 
 const queryLimitMs = 60_000;
@@ -47,19 +47,20 @@ async function rightsProblem({ database }: SetupContext): Promise<string | undef
 
 /**
  * Checks a database server that was stopped when the plan was made. The server is started briefly, so that a problem shows while xCAT is
- * still running. `beforeStart` lets the caller record the unit, for a rollback after a kill.
+ * still running. Its unit is added to the step's `memo`, for a rollback after a kill.
  * @throws Error with the problem; Failure `unit-start`, `unit-stop`.
  */
-export async function testStoppedServer(
-  context: SetupContext,
-  beforeStart: (unit: string) => Promise<void>,
+export async function testStoppedServer<Memo extends { readonly testedUnit?: string }>(
+  { context, note, progress }: StepRun<Memo>,
+  memo: Memo,
 ): Promise<void> {
   if (context.database === 'sqlite') return;
   const provision = provisionFor(context.database);
   const deadline = Deadline.in(serverLimitMs);
   const { unit } = await provision.before(deadline);
   if (unitProcesses(unit).length > 0 || !(await provision.isInitialized(deadline))) return;
-  await beforeStart(unit);
+  progress(`starting ${unit} to test access to it`);
+  await note({ ...memo, testedUnit: unit });
   try {
     await startUnit(unit, deadline);
     const problem = await databaseProblem(context);

@@ -115,7 +115,7 @@ export const preCopyData: Step<PreCopyMemo> = {
   async run(work) {
     const memo = work.memo ?? placeOf(work.context);
     await work.note(memo);
-    await testServer(work, memo).catch((error: unknown) => {
+    await testStoppedServer(work, memo).catch((error: unknown) => {
       // It may need the virtual address to start. The step "data" tests it again.
       if (!(error instanceof Failure && error.id === 'unit-start')) throw error;
     });
@@ -193,7 +193,7 @@ export const data: Step<DataMemo> = {
       ...(journal.entry('pre-copy') && { isPreCopied: true }),
     };
     await note(memo);
-    await testServer(work, memo);
+    await testStoppedServer(work, memo);
     await hold.take();
     progress('recording file owners');
     const origin = await originOf(work);
@@ -259,13 +259,6 @@ export const data: Step<DataMemo> = {
 
 function placeOf({ directory, node, options }: SetupContext): PreCopyMemo {
   return { directory, node, ...(options.drbd !== undefined && { isOnDrbd: true }) };
-}
-
-function testServer<Memo extends PreCopyMemo>({ context, note, progress }: StepRun<Memo>, memo: Memo): Promise<void> {
-  return testStoppedServer(context, async (testedUnit) => {
-    progress(`starting ${testedUnit} to test access to it`);
-    await note({ ...memo, testedUnit });
-  });
 }
 
 function pathsOf({ attachments }: SetupContext): string[] {
