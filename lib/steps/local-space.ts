@@ -6,7 +6,7 @@ import { reachablePath, withLocalTree } from '../host/storage/local-tree';
 import { Deadline } from '../ocf/deadline';
 import { mirrorSize } from './copy';
 import { inPlaceCopies, isUpdatedInPlace, stagingPath } from './local-copy';
-import { reserveBytes, walkMs, zeroSize } from './space';
+import { reserveBytes, totalSize, walkMs, zeroSize } from './space';
 
 /** What is still to be written to a file system, and what that has free. */
 interface Demand extends TreeSize {
@@ -36,10 +36,9 @@ export async function localSpaceProblem(toCopy: readonly Attachment[]): Promise<
 }
 
 async function stagingDemand({ path, source }: Attachment): Promise<Demand> {
-  const deadline = Deadline.in(walkMs);
   // The first copy, or a run that was killed, has copied a part of it.
-  const there = await treeSize(stagingPath(path), deadline).catch(() => zeroSize);
-  const all = await treeSize(source, deadline);
+  const there = await totalSize([stagingPath(path)]);
+  const all = await treeSize(source, Deadline.in(walkMs));
   const rest = { bytes: Math.max(0, all.bytes - there.bytes), inodes: Math.max(0, all.inodes - there.inodes) };
   return { ...rest, ...diskAt(dirname(path)), place: dirname(path), advice: ': free some space' };
 }

@@ -48,9 +48,8 @@ export async function spaceProblem(
   { directory, node, expectedSpace }: SetupContext,
   size: TreeSize,
 ): Promise<string | undefined> {
-  const deadline = Deadline.in(walkMs);
-  const free = expectedSpace ?? (await freeSpace(directory, deadline));
-  const there = await treeSize(incomingDirectory(directory, node), deadline).catch(() => zeroSize);
+  const free = expectedSpace ?? (await freeSpace(directory, Deadline.in(walkMs)));
+  const there = await totalSize([incomingDirectory(directory, node)]);
   const needed = size.bytes + Math.ceil(size.bytes / 20) + reserveBytes - there.bytes;
   if (free.bytes < needed) {
     return `${directory} has ${bytesText(free.bytes)} free, xCAT's data needs ${bytesText(needed)}: free some space or use a larger file system`;

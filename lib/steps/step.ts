@@ -210,13 +210,9 @@ export interface Step<Memo = unknown, Context = SetupContext> {
 }
 
 /** One step of the removal. It has no undo. `run` can be killed at any moment and run again, and never deletes the administrator's data. */
-export interface RemovalStep {
+export interface RemovalStep extends Pick<Step<never, RemovalContext>, 'title' | 'applies' | 'check'> {
   /** The step's id in machine-readable output. */
   readonly id: string;
-  title(context: RemovalContext): string;
-  /** False leaves the step out of the plan. */
-  applies?(): boolean;
-  check(context: RemovalContext): Promise<StepPlan>;
   run(work: StepIo & { readonly context: RemovalContext }): Promise<void>;
 }
 

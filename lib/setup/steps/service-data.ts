@@ -6,7 +6,7 @@ import { freeName, isBelow } from '../../host/files/paths';
 import type { Attachment } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/copy-in';
 import { Deadline } from '../../ocf/deadline';
-import { type RoleState, roleStateIn } from '../../role-state/role-state';
+import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
@@ -95,7 +95,7 @@ export const serviceData: Step<Memo> = {
     const exchange = await exchangeFor(context, site);
     if (context.mode === 'join') return readdressRunning(site, exchange, warn);
     await stopServices(context.database, progress, ['http', 'tftp']);
-    await copyAll(site, exchange, roleStateIn(context.directory, Deadline.in(limitMs)), work);
+    await copyAll(site, exchange, work);
   },
 
   async undo({ memo }) {
@@ -162,13 +162,9 @@ function pathsOf(service: ServiceInstance, { directory }: SetupContext): string[
   return [...serviceAttachments([service], directory).map(({ path }) => path), ...files.filter(existsSync)];
 }
 
-async function copyAll(
-  site: SiteTable,
-  exchange: ServerReplacements,
-  roleState: RoleState,
-  work: StepRun<Memo>,
-): Promise<void> {
+async function copyAll(site: SiteTable, exchange: ServerReplacements, work: StepRun<Memo>): Promise<void> {
   const { directory, attachments } = work.context;
+  const roleState = roleStateIn(directory, Deadline.in(limitMs));
   const all = siteConfigurations(site).filter(({ state }) => state !== 'unused');
   const kept = all.filter((one) => isKept(one, site));
   const services = kept.map(({ service }) => service);

@@ -116,21 +116,19 @@ export const services: Step<ServicesMemo> = {
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const running = runningHere(context);
     const enabled = await enabledAmong(bootUnits(context.database));
-    const keeps = needsConfigBackup(context);
     const isOutdated = hasOutdatedDropIns(roleOwnedUnits());
     const dhcp = await dhcpToRestart(context);
     const exported = exportsToWithdraw(context);
-    if (running.length + enabled.length + exported.length === 0 && !keeps && !isOutdated && !dhcp)
-      return StepPlan.done(bootUnits(context.database).join(', '));
-    return StepPlan.todo(
+    const plan = [
       ...[...running].reverse().map((unit) => `systemctl stop ${unit}`),
       ...enabled.map((unit) => `systemctl disable ${unit}`),
-      ...(keeps ? ["back up this node's DNS, DHCP and console configuration"] : []),
+      ...(needsConfigBackup(context) ? ["back up this node's DNS, DHCP and console configuration"] : []),
       ...exported.map((line) => `leave this NFS export to the active node: ${line}`),
       ...(exported.length > 0 ? ['stop the NFS server, unless this node has exports of its own'] : []),
       ...(isOutdated ? ['update the systemd drop-ins of an earlier release'] : []),
       ...(dhcp ? [`systemctl restart ${dhcp}, so that DHCP hands out the virtual addresses`] : []),
-    );
+    ];
+    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done(bootUnits(context.database).join(', '));
   },
 
   async run({ context, memo, note, progress }) {
