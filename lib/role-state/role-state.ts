@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { jsonValue } from '../host/files/json';
 import { requireSize } from '../host/files/local-file';
-import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { type SharedStorage, sharedStorage, storageLimitMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import { claimantFor, owns } from '../shared-data/owner';
@@ -17,6 +17,8 @@ export interface RoleState {
   readonly directory: string;
   /** The deadline for all operations on it. */
   readonly deadline: Deadline;
+  /** For the other files on the shared directory. */
+  readonly storage: SharedStorage;
   /** Returns the named value, or undefined if it is missing or cannot be parsed. @throws Failure `storage-*`. */
   read(name: string): Promise<unknown>;
   /** Writes a value atomically, unless it is unchanged. @throws Failure `storage-*`; Error if it is too large. */
@@ -47,23 +49,22 @@ const slowestBytesPerMs = 1000;
 /** The role state on a shared directory that the caller owns. */
 export function roleStateIn(directory: string, deadline: Deadline): RoleState {
   const pathOf = (name: string) => join(roleStateDirectory(directory), `${name}.json`);
-  const textOf = (name: string) => sharedStorage(directory, deadline).read(pathOf(name));
+  const storage = sharedStorage(directory, deadline);
   return {
     directory,
     deadline,
-    read: async (name) => jsonValue(await textOf(name)) ?? undefined,
+    storage,
+    read: async (name) => jsonValue(await storage.read(pathOf(name))) ?? undefined,
     async write(name, value) {
       const text = `${JSON.stringify(value)}\n`;
-      if (text === (await textOf(name))) return;
+      if (text === (await storage.read(pathOf(name)))) return;
       const bytes = Buffer.byteLength(text);
       // Never replace the stored value by one that is too large to read back.
       requireSize(pathOf(name), bytes);
       const limitMs = storageLimitMs + Math.floor(bytes / slowestBytesPerMs);
       await sharedStorage(directory, deadline, limitMs).write(pathOf(name), text);
     },
-    async remove(name) {
-      await sharedStorage(directory, deadline).remove(pathOf(name));
-    },
+    remove: (name) => storage.remove(pathOf(name)),
   };
 }
 

@@ -1,6 +1,5 @@
 import { withLockOrTimeout } from '../../host/lock';
 import type { Attachment } from '../../host/storage/attachment';
-import { sharedStorage } from '../../host/storage/storage';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
@@ -73,11 +72,9 @@ async function generate(
  * If xCAT has rewritten a configuration only in part, and the service runs on it, the next start would delete it and get no further. So
  * this notes the attempt in the mark, which stays for the monitor to report. Returns whether there is a mark. @throws Failure `storage-*`.
  */
-async function acceptUnfinished({ name }: NonXcatdService, { directory, deadline }: RoleState): Promise<boolean> {
+async function acceptUnfinished({ name }: NonXcatdService, { storage }: RoleState): Promise<boolean> {
   const mark = catalogue[name].generator?.unfinishedMark;
-  return (
-    mark !== undefined && sharedStorage(directory, deadline).overwrite(mark, 'no start repeats this\n', { sync: true })
-  );
+  return mark !== undefined && storage.overwrite(mark, 'no start repeats this\n', { sync: true });
 }
 
 /** Keeps a copy of the configuration that xCAT is about to replace. Returns why that has failed, if so. */

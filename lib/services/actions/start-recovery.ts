@@ -97,7 +97,7 @@ async function startOnAccepted(
     return started;
   } catch (error) {
     await installFiles(service, edits, roleState);
-    await runOnStorage(roleState.directory, ['/bin/rm', '-rf', '--', kept], deadline);
+    await runOnStorage(roleState.storage, ['/bin/rm', '-rf', '--', kept]);
     throw error;
   }
 }

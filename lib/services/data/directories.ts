@@ -6,7 +6,7 @@ import { errorLine } from '../../host/programs/error-line';
 import { detach, withMountDetails } from '../../host/storage/attaching';
 import { type Attachment, attachmentState, notAttached } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/copy-in';
-import { sharedStorage } from '../../host/storage/storage';
+import { type SharedStorage, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
@@ -62,7 +62,11 @@ function allServiceAttachments(
  */
 export async function sharedServiceDirectories(directory: string, deadline: Deadline): Promise<string[]> {
   const paths = Object.values(catalogue).flatMap(({ data }) => existingPaths(data?.directories));
-  const places = await filterBySharedKind('directory', attachmentsOf(directory, paths), directory, deadline);
+  const places = await filterBySharedKind(
+    'directory',
+    attachmentsOf(directory, paths),
+    sharedStorage(directory, deadline),
+  );
   return places.map(({ path }) => path);
 }
 
@@ -70,11 +74,10 @@ export async function sharedServiceDirectories(directory: string, deadline: Dead
 export async function filterBySharedKind(
   kind: 'absent' | 'directory',
   places: readonly Attachment[],
-  directory: string,
-  deadline: Deadline,
+  storage: SharedStorage,
 ): Promise<Attachment[]> {
   if (places.length === 0) return [];
-  const kinds = await sharedStorage(directory, deadline).kinds(places.map(({ source }) => source));
+  const kinds = await storage.kinds(places.map(({ source }) => source));
   return places.filter((_place, index) => kinds[index] === kind);
 }
 
@@ -124,7 +127,7 @@ export async function backUpConfiguration(
   attached: readonly Attachment[],
   roleState: RoleState,
 ): Promise<string | undefined> {
-  const { directory, deadline } = roleState;
+  const { directory, storage } = roleState;
   const { directories = [], files = [], siteDirectories = [] } = (await dataOf(name, roleState)) ?? {};
   const isOwn = ({ source }: Attachment) => directories.some((path) => source === `${directory}${path}`);
   const own = attached.filter(isOwn).map(({ path }) => path);
@@ -134,7 +137,7 @@ export async function backUpConfiguration(
   ];
   if (former.length === 0) return undefined;
   const kept = newKeptDirectory(directory, name);
-  const work = (...words: string[]) => runOnStorage(directory, words, deadline, kept);
+  const work = (...words: string[]) => runOnStorage(storage, words, kept);
   await work('/bin/mkdir', '--parents', '--mode=0700', '--', kept);
   // A chroot of dhcpd, as on SUSE, has /proc mounted in it.
   await work('/bin/cp', '--archive', '--one-file-system', '--parents', '--', ...former, kept);
@@ -146,12 +149,7 @@ export function newKeptDirectory(directory: string, name: string): string {
   return join(recordsDirectory(directory), 'kept', `${name}-${new Date().toISOString().replace(/[:.]/g, '-')}`);
 }
 
-export async function runOnStorage(
-  directory: string,
-  words: string[],
-  deadline: Deadline,
-  place = directory,
-): Promise<void> {
-  const { code, stderr } = await sharedStorage(directory, deadline).run(words);
+export async function runOnStorage(storage: SharedStorage, words: string[], place = storage.directory): Promise<void> {
+  const { code, stderr } = await storage.run(words);
   if (code !== 0) throw new Failure('storage-error', `${place}: ${errorLine(stderr)}`);
 }

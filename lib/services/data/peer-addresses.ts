@@ -2,7 +2,6 @@ import { childOf } from '../../host/files/config-statements';
 import { encodeLossless } from '../../host/files/lossless-text';
 import { heldAddresses } from '../../host/network/addresses';
 import { type Network, sameNetwork } from '../../host/network/ip-address';
-import { sharedStorage } from '../../host/storage/storage';
 import type { ActionContext } from '../../ocf/agent';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import type { RoleState } from '../../role-state/role-state';
@@ -73,7 +72,7 @@ export async function discoveryFiles(
   servers: ReadonlyMap<string, string>,
   roleState: RoleState,
 ): Promise<string[]> {
-  const { directory, deadline } = roleState;
+  const { directory, storage } = roleState;
   const elsewhere = [...servers].flatMap(([gone, here]) => (here === master ? [] : ['-e', `xcatd=${gone}:`]));
   if (elsewhere.length === 0 || discovery.length === 0) return [];
   const { tftpDirectory = '/tftpboot' } = await readSavedSite(roleState);
@@ -82,7 +81,7 @@ export async function discoveryFiles(
   const ofNetworks = ['-regextype', 'posix-extended', '-regex', '.*/([0-9.]+_[0-9]+(\\.\\w+)?|[0-9A-Fa-f]{1,7})'];
   const search = ['-exec', '/bin/grep', '--files-with-matches', '--fixed-strings', ...elsewhere, '{}', '+'];
   const words = ['/usr/bin/find', ...places, '-maxdepth', '1', '-type', 'f', ...ofNetworks, ...search];
-  const { stdout } = await sharedStorage(directory, deadline).run(words);
+  const { stdout } = await storage.run(words);
   return stdout.split('\n').filter(Boolean);
 }
 
@@ -90,11 +89,11 @@ export async function discoveryFiles(
 export async function editShared(
   path: string,
   edit: (text: string) => string | Promise<string>,
-  { directory, deadline }: RoleState,
+  { storage }: RoleState,
 ): Promise<void> {
-  const text = (await sharedStorage(directory, deadline).read(path)) ?? '';
+  const text = (await storage.read(path)) ?? '';
   const changed = await edit(text);
-  if (changed !== text) await sharedStorage(directory, deadline).write(path, changed);
+  if (changed !== text) await storage.write(path, changed);
 }
 
 /** A configuration file of a service after a move to this host. */

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { sharedStorage } from '../../host/storage/storage';
 import type { RoleState } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
@@ -115,11 +114,9 @@ export async function saveServiceFiles(names: readonly ServiceName[], roleState:
 async function interfacesIn(
   files: Readonly<Record<string, string>>,
   data: ServiceData,
-  { directory, deadline }: RoleState,
+  { storage }: RoleState,
 ): Promise<ConfiguredInterfaces> {
-  const shared = await Promise.all(
-    existingPaths(sharedFiles(data)).map((path) => sharedStorage(directory, deadline).read(path)),
-  );
+  const shared = await Promise.all(existingPaths(sharedFiles(data)).map((path) => storage.read(path)));
   return configuredInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
 }
 

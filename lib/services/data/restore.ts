@@ -7,7 +7,6 @@ import { isBelow } from '../../host/files/paths';
 import { attach } from '../../host/storage/attaching';
 import { type Attachment, attachmentState } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/copy-in';
-import { sharedStorage } from '../../host/storage/storage';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { RoleState } from '../../role-state/role-state';
@@ -80,27 +79,25 @@ async function restoreOne(
   roleState: RoleState,
   log: Log,
 ): Promise<boolean> {
-  const { directory, deadline } = roleState;
+  const { directory, deadline, storage } = roleState;
   const { generator } = catalogue[service.name];
   const data = await dataOf(service.name, roleState);
   if (!data) return true;
   const places = serviceAttachments([service], directory).filter((place) => attachmentState(place) !== 'attached');
-  const absent = await filterBySharedKind('absent', places, directory, deadline);
+  const absent = await filterBySharedKind('absent', places, storage);
   for (const place of absent) await copyIn(place, directory, deadline);
   const accounts = accountsOf(data);
   const named = attachmentsOf(directory, data.siteDirectories ?? []);
-  const ofSite = await filterBySharedKind('directory', named, directory, deadline);
+  const ofSite = await filterBySharedKind('directory', named, storage);
   const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
   const saved = await remapOwners(service.name, accounts, sources, roleState, log);
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length > 0) {
     // If the file system or this node does not support chattr, a power cut may lose the last seconds of writes.
     const words = ['/usr/bin/chattr', '-R', '+S', ...unflushed.map(({ source }) => source)];
-    await sharedStorage(directory, deadline)
-      .run(words)
-      .catch((error: unknown) => {
-        if (error instanceof Failure) throw error;
-      });
+    await storage.run(words).catch((error: unknown) => {
+      if (error instanceof Failure) throw error;
+    });
   }
   await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
   await createSiteDirectories(named, absent, accounts, roleState);
@@ -116,7 +113,7 @@ async function restoreOne(
     checkedAfterMove({ path, text }, hosts, service.name, { deadline, log });
   for (const [path, former] of texts) {
     const text = await moved(path, former);
-    if (shared.includes(path)) await sharedStorage(directory, deadline).write(directory + path, text);
+    if (shared.includes(path)) await storage.write(directory + path, text);
     else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
   for (const path of fits && servers.size > 0 ? shared : []) {
@@ -132,7 +129,7 @@ async function restoreOne(
   const note = fitting ?? saved;
   await writeDataRecord(roleState, service.name, note, { ...note, ...single, accounts, ownerChange: undefined });
   const mark = generator?.unfinishedMark;
-  return fits && !(mark && (await sharedStorage(directory, deadline).read(mark)) === '');
+  return fits && !(mark && (await storage.read(mark)) === '');
 }
 
 /**
@@ -148,10 +145,10 @@ async function withOwnInterfaces(
   const renaming = renamingFor(saved, interfacesHere());
   if (!renaming) return undefined;
   if (renaming.names.size + renaming.added.length === 0) return saved;
-  const { directory, deadline } = roleState;
+  const { directory, storage } = roleState;
   const texts = new Map<string, string>();
   for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
-    const text = saved.files?.[path] ?? (await sharedStorage(directory, deadline).read(directory + path));
+    const text = saved.files?.[path] ?? (await storage.read(directory + path));
     if (text !== null) texts.set(path, text);
   }
   const files = Object.fromEntries([...texts].map(([path, text]) => [path, withRenamedInterfaces(text, renaming)]));
@@ -165,14 +162,14 @@ async function createSiteDirectories(
   named: readonly Attachment[],
   copied: readonly Attachment[],
   { groups }: Accounts,
-  { directory, deadline }: RoleState,
+  { storage }: RoleState,
 ): Promise<void> {
   const sources = copied.map(({ source }) => source);
   const inside = named.filter(({ source }) => isBelow(source, sources));
   const [group = 0] = Object.values(groups);
   const create = ['/usr/bin/install', '--directory', `--group=${group}`, '--mode=0775', '--'];
-  for (const { source } of await filterBySharedKind('absent', inside, directory, deadline))
-    await runOnStorage(directory, [...create, source], deadline);
+  for (const { source } of await filterBySharedKind('absent', inside, storage))
+    await runOnStorage(storage, [...create, source]);
 }
 
 /** A file that is new on this node gets the service's group, so that the service can read it. */
@@ -214,7 +211,7 @@ async function remapOwners(
     );
     const sign = kind === 'users' ? '' : ':';
     const words = ['/bin/chown', '--recursive', '--no-dereference', `--from=${sign}${from}`, `${sign}${to}`, '--'];
-    await runOnStorage(roleState.directory, [...words, ...sources], roleState.deadline);
+    await runOnStorage(roleState.storage, [...words, ...sources]);
     ids = { ...ids, [kind]: { ...ids[kind], [account]: to } } as Accounts;
     change = nextChange(ids, own);
   }

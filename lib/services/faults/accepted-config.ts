@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { withFields } from '../../host/files/json';
 import { withLockOrTimeout } from '../../host/lock';
 import { bootId } from '../../host/run-state';
-import { sharedStorage } from '../../host/storage/storage';
 import type { RoleState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
@@ -77,9 +76,8 @@ export async function adaptedFiles(
 export async function keepEdits(
   { name }: ServiceInstance,
   wanted: Files,
-  { directory, deadline }: RoleState,
+  { directory, storage }: RoleState,
 ): Promise<{ readonly kept: string; readonly edits: Files }> {
-  const storage = sharedStorage(directory, deadline);
   const kept = newKeptDirectory(directory, name);
   const edits: Record<string, string> = {};
   for (const [path, text] of Object.entries(wanted)) {
@@ -100,7 +98,7 @@ interface KeptEdit {
 
 /** Returns the edits that still have a copy which differs from the file in use, or, without paths, their directory. @throws Failure `storage-*`. */
 export async function readKeptEdits(name: ServiceName, roleState: RoleState): Promise<KeptEdit[]> {
-  const storage = sharedStorage(roleState.directory, roleState.deadline);
+  const { storage } = roleState;
   const stored = await roleState.read(`kept-${name}`);
   const open = new Set<KeptEdit>();
   for (const edit of Array.isArray(stored) ? (stored as KeptEdit[]) : []) {
@@ -131,8 +129,7 @@ export async function noteKeptEdits(name: ServiceName, roleState: RoleState, res
 
 /** Replaces configuration files of a service, each atomically. @throws Failure `storage-*`; system errors. */
 export async function installFiles({ name }: ServiceInstance, files: Files, roleState: RoleState): Promise<void> {
-  const { directory, deadline } = roleState;
-  const storage = sharedStorage(directory, deadline);
+  const { storage } = roleState;
   const data = await dataOf(name, roleState);
   if (!data) return;
   const accounts = accountsOf(data);
@@ -145,7 +142,7 @@ export async function installFiles({ name }: ServiceInstance, files: Files, role
       continue;
     }
     const create = ['/usr/bin/install', '-D', `--group=${group}`, '--mode=0640', '--', '/dev/null', path];
-    if (found === null) await runOnStorage(directory, create, deadline);
+    if (found === null) await runOnStorage(storage, create);
     const { stdout: target } = await storage.run(['/usr/bin/realpath', '--', path]);
     await storage.write(target.trimEnd() || path, text);
   }

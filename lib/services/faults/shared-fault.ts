@@ -3,7 +3,6 @@ import { tokensIn } from '../../host/files/config-tokens';
 import { encodeLossless } from '../../host/files/lossless-text';
 import { isBelow } from '../../host/files/paths';
 import { lastRunText } from '../../host/programs/unit-log';
-import { sharedStorage } from '../../host/storage/storage';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, type Problem } from '../../ocf/failure';
 import type { RoleState } from '../../role-state/role-state';
@@ -105,7 +104,7 @@ async function isEditRejected(
   if (!former || !(main.path in former))
     return line !== undefined && !missingHere.test(text) && (!former || Object.keys(former).length > 0);
   const changed = Object.entries(former).filter(([path, was]) => current.files[path] !== was);
-  const kinds = await sharedStorage(roleState.directory, roleState.deadline).kinds(changed.map(([path]) => path));
+  const kinds = await roleState.storage.kinds(changed.map(([path]) => path));
   // A deleted file cannot be covered with its former text, but a checker that misses it has run.
   const deleted = changed.filter((_file, index) => kinds[index] === 'absent').map(([path]) => path);
   if (deleted.some((path) => text.includes(basename(path)))) return true;

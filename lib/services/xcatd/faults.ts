@@ -1,6 +1,5 @@
 import { fields, number } from '../../host/files/shape';
 import { run } from '../../host/programs/run';
-import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readRecords } from '../../pacemaker/attribute-records';
@@ -28,9 +27,9 @@ export async function xcatdFault(
   return fault ?? (id === 'xcatd-denies' ? policyFault(roleState.deadline) : undefined);
 }
 
-async function missingCertificate(site: SiteTable, { directory, deadline }: RoleState): Promise<Failure | undefined> {
+async function missingCertificate(site: SiteTable, { directory, storage }: RoleState): Promise<Failure | undefined> {
   for (const paths of handshakeFiles(site.configDirectory)) {
-    const kinds = await sharedStorage(directory, deadline).kinds(paths.map((path) => directory + path));
+    const kinds = await storage.kinds(paths.map((path) => directory + path));
     const missing = paths.filter((_path, index) => kinds[index] === 'absent');
     // If both are gone, something may be mounted over their directory on this host.
     if (missing.length === 1)
@@ -39,11 +38,11 @@ async function missingCertificate(site: SiteTable, { directory, deadline }: Role
   return undefined;
 }
 
-async function outdatedCertificate(site: SiteTable, { directory, deadline }: RoleState): Promise<Failure | undefined> {
+async function outdatedCertificate(site: SiteTable, { storage, deadline }: RoleState): Promise<Failure | undefined> {
   const now = new Date();
   const clocks = [now, ...(await differingClocks(now, deadline))];
   for (const file of handshakeFiles(site.configDirectory).flat()) {
-    const certificate = certificateIn(file, await sharedStorage(directory, deadline).read(directory + file));
+    const certificate = certificateIn(file, await storage.read(storage.directory + file));
     const period = certificate && periodOf(certificate);
     if (period && !clocks.some((time) => isValidAt(period, time))) return outdated(file, period, now);
   }
