@@ -39,13 +39,8 @@ export async function readDataRecord(roleState: RoleState, name: ServiceName): P
   return ((await roleState.read(`service-${name}`)) ?? {}) as ServiceDataRecord;
 }
 
-export async function writeDataRecord(
-  roleState: RoleState,
-  name: ServiceName,
-  before: ServiceDataRecord,
-  note: ServiceDataRecord,
-): Promise<void> {
-  if (JSON.stringify(before) !== JSON.stringify(note)) await roleState.write(`service-${name}`, note);
+export function writeDataRecord(roleState: RoleState, name: ServiceName, record: ServiceDataRecord): Promise<void> {
+  return roleState.write(`service-${name}`, record);
 }
 
 /** For a set-up that is rolled back. @throws Failure `storage-*`. */
@@ -63,7 +58,7 @@ export async function configuredUnit(name: ServiceName, roleState: RoleState): P
 export async function recordInitialOwners(roleState: RoleState): Promise<void> {
   for (const name of serviceNames) {
     const data = await dataOf(name, roleState);
-    if (data?.siteDirectories?.length) await writeDataRecord(roleState, name, {}, { accounts: accountsOf(data) });
+    if (data?.siteDirectories?.length) await writeDataRecord(roleState, name, { accounts: accountsOf(data) });
   }
 }
 
@@ -77,10 +72,9 @@ export async function recordGenerated(
 ): Promise<void> {
   const data = await dataOf(service.name, roleState);
   if (!data) return;
-  const note = await readDataRecord(roleState, service.name);
   const files = Object.fromEntries(Object.entries(filesOf(data)).map(([path, text]) => [path, edit(text)]));
   const interfaces = await interfacesIn(files, data, roleState);
-  await writeDataRecord(roleState, service.name, note, {
+  await writeDataRecord(roleState, service.name, {
     madeFor: configFlavour(service),
     ...interfaces,
     accounts: accountsOf(data),
@@ -107,7 +101,7 @@ export async function saveServiceFiles(names: readonly ServiceName[], roleState:
     const named = await interfacesIn(files, data, roleState);
     // An interface that has only lost its link or address must keep its recorded network.
     if (areChanged || named.interfaces?.some((nic) => !note.interfaces?.includes(nic)))
-      await writeDataRecord(roleState, name, note, { ...note, ...named, files });
+      await writeDataRecord(roleState, name, { ...note, ...named, files });
   }
 }
 

@@ -127,7 +127,9 @@ async function restoreOne(
   }
   const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
   const note = fitting ?? saved;
-  await writeDataRecord(roleState, service.name, note, { ...note, ...single, accounts, ownerChange: undefined });
+  const updated = { ...note, ...single, accounts, ownerChange: undefined };
+  // Spares a takeover the read with which a write begins.
+  if (JSON.stringify(updated) !== JSON.stringify(note)) await writeDataRecord(roleState, service.name, updated);
   const mark = generator?.unfinishedMark;
   return fits && !(mark && (await storage.read(mark)) === '');
 }
@@ -153,7 +155,7 @@ async function withOwnInterfaces(
   }
   const files = Object.fromEntries([...texts].map(([path, text]) => [path, withRenamedInterfaces(text, renaming)]));
   const renamed = { ...saved, ...renamedRecord([...texts.values()], renaming), files };
-  await writeDataRecord(roleState, name, saved, renamed);
+  await writeDataRecord(roleState, name, renamed);
   return renamed;
 }
 
@@ -203,9 +205,8 @@ async function remapOwners(
   let change = begun && ids[begun.kind][begun.account] === begun.from ? begun : nextChange(ids, own);
   while (change) {
     const { kind, account, from, to } = change;
-    const next: ServiceDataRecord = { ...record, accounts: ids, ownerChange: change };
-    await writeDataRecord(roleState, name, record, next);
-    record = next;
+    record = { ...record, accounts: ids, ownerChange: change };
+    await writeDataRecord(roleState, name, record);
     log.info(
       `${sources.join(', ')}: changing the files of ${account} from ${kind === 'users' ? 'UID' : 'GID'} ${from} to ${to}`,
     );
