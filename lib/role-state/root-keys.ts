@@ -21,6 +21,7 @@ const authorizedKeys = 'postscripts/_ssh/authorized_keys';
 const savedName = 'root-keys';
 /** Keys that compute nodes do not accept yet. */
 const pendingName = 'root-keys-coming';
+export const rootKeyRecords = [savedName, pendingName];
 const overrideName = 'ssh-before';
 /** Records which of this node's own keys are set aside while the management node's keys replace them. */
 export const keysRecord = overridesRecordPath(overrideName);
@@ -87,11 +88,6 @@ export async function savePendingRootKeys(roleState: RoleState): Promise<void> {
   const admits = await authorizedKeyMatcher(roleState);
   const coming = localKeyPairs().filter(([, own]) => !admits(own));
   if (coming.length > 0) await roleState.write(pendingName, Object.fromEntries(coming));
-}
-
-/** Removes the saved keys. @throws Failure `storage-*`. */
-export async function dropRootKeys(roleState: RoleState): Promise<void> {
-  for (const name of [savedName, pendingName]) await roleState.remove(name);
 }
 
 /** Restores this node's own keys, byte for byte. Throws system errors. */

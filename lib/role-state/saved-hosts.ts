@@ -21,6 +21,7 @@ import type { RoleState } from './role-state';
 const savedName = 'hosts';
 /** The entries that the set-up saves for the first start. */
 const firstName = 'names';
+export const hostsRecords = [savedName, firstName, historyName];
 
 interface InitialHostsEntries {
   readonly lines: readonly string[];
@@ -106,11 +107,6 @@ export async function saveInitialHostsEntries(site: SiteTable, roleState: RoleSt
     lines: linesToSave(wholeHostsText(), own),
     fitTables,
   } satisfies InitialHostsEntries);
-}
-
-/** Removes the saved names. @throws Failure `storage-*`. */
-export async function dropHostsEntries(roleState: RoleState): Promise<void> {
-  for (const name of [savedName, firstName, historyName]) await roleState.remove(name);
 }
 
 /**

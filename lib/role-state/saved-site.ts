@@ -6,7 +6,7 @@ import type { RoleState } from './role-state';
 // A copy of the site table's settings on the shared directory. DNS, DHCP and the web server start before the database does, and a passive
 // node never reads the tables. The set-up saves the first copy, and the active node keeps it current.
 
-const name = 'site';
+export const siteRecord = 'site';
 /** The run-time record of the settings that this node has saved since it became active. */
 const memory = 'xcat-site-saved';
 
@@ -14,18 +14,18 @@ const memory = 'xcat-site-saved';
 export async function readSavedSite(roleState: RoleState | undefined): Promise<SiteTable> {
   // Loaded on demand, because every monitor of xcat-services loads this file.
   const { unknownSite } = await import('../xcat/client.js');
-  return { ...unknownSite, ...((await roleState?.read(name)) as Partial<SiteTable> | undefined) };
+  return { ...unknownSite, ...((await roleState?.read(siteRecord)) as Partial<SiteTable> | undefined) };
 }
 
 /** @throws Failure `storage-*`; system errors. */
 export async function saveSite(site: SiteTable, roleState: RoleState): Promise<void> {
-  await roleState.write(name, site);
+  await roleState.write(siteRecord, site);
   remember(memory, site);
 }
 
 /** Saves the settings for the set-up, without leaving run-time state on the node. @throws Failure `storage-*`. */
 export function saveInitialSite(site: SiteTable, roleState: RoleState): Promise<void> {
-  return roleState.write(name, site);
+  return roleState.write(siteRecord, site);
 }
 
 /** The settings that this node has saved last, if any. Does not access the storage. */
@@ -41,9 +41,4 @@ export function differsFromSaved(site: SiteTable): boolean {
 
 export function forgetSavedSite(): void {
   forget(memory);
-}
-
-/** @throws Failure `storage-*`. */
-export function dropSavedSite(roleState: RoleState): Promise<void> {
-  return roleState.remove(name);
 }

@@ -5,20 +5,20 @@ import type { Log } from '../../ocf/log';
 import { dropRoleLines, finishedHostsText, hasNewLines, recordNodes } from '../../role-state/hosts-entries';
 import type { RoleState } from '../../role-state/role-state';
 import {
-  dropRootKeys,
   makeRootKeysPermanent,
   restoreOwnRootKeys,
   rootKeyPaths,
+  rootKeyRecords,
   savePendingRootKeys,
   saveRootKeys,
 } from '../../role-state/root-keys';
 import {
-  dropHostsEntries,
+  hostsRecords,
   makeHostsEntriesPermanent,
   saveHostsEntries,
   saveInitialHostsEntries,
 } from '../../role-state/saved-hosts';
-import { dropSavedSite, saveInitialSite, saveSite } from '../../role-state/saved-site';
+import { saveInitialSite, saveSite, siteRecord } from '../../role-state/saved-site';
 import { definedNodes, readSite, type SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
 import { correctLogRotation } from '../console-logs';
@@ -61,8 +61,8 @@ interface RoleFile {
   readonly watched?: readonly string[];
   /** For the set-up: saves it for the first start, which may be on another node. `fitsTables` is false in a restore. */
   readonly saveInitial?: (site: SiteTable, roleState: RoleState, fitsTables: boolean) => Promise<void>;
-  /** For the rollback of a set-up: deletes what was saved. */
-  readonly drop?: (roleState: RoleState) => Promise<void>;
+  /** For the rollback of a set-up: the names in the role state to delete. */
+  readonly records?: readonly string[];
   readonly save?: Partial<Record<Occasion, (node: ActiveNode) => Promise<unknown>>>;
   /** Gives the node its own file back, when the service `after` has stopped and at boot. */
   readonly restoreOwn?: { readonly after: ServiceName; readonly run: (node: PassiveNode) => Promise<void> };
@@ -87,7 +87,7 @@ export const roleFiles: readonly RoleFile[] = [
     what: 'names in /etc/hosts',
     paths: [hostsFile],
     saveInitial: saveInitialHostsEntries,
-    drop: dropHostsEntries,
+    records: hostsRecords,
     // Once the services have stopped, finishStop saves them, because it needs the lines.
     save: {
       changed: saveFinishedHosts,
@@ -106,7 +106,7 @@ export const roleFiles: readonly RoleFile[] = [
   {
     what: 'the site table',
     saveInitial: saveInitialSite,
-    drop: dropSavedSite,
+    records: [siteRecord],
     save: { changed: saveCurrentSite },
   },
   {
@@ -152,7 +152,7 @@ export const roleFiles: readonly RoleFile[] = [
     paths: rootKeyPaths,
     watched: ['/root/.ssh/id_rsa.pub'],
     saveInitial: (_site, roleState) => saveRootKeys(roleState),
-    drop: dropRootKeys,
+    records: rootKeyRecords,
     save: {
       changed: ({ roleState }) => saveRootKeys(roleState).then(() => savePendingRootKeys(roleState)),
       stopping: ({ roleState }) => saveRootKeys(roleState),

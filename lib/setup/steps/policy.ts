@@ -50,7 +50,7 @@ export const policy: Step<{ readonly directory: string }> = {
   /** The rules exist only in the copy and need no undo. The saved role state, with root's key, is outside it. */
   async undo({ memo: { directory } }) {
     const roleState = roleStateIn(directory, Deadline.in(limitMs));
-    for (const { drop } of roleFiles) await drop?.(roleState);
+    for (const name of roleFiles.flatMap(({ records = [] }) => records)) await roleState.remove(name);
   },
 };
 
