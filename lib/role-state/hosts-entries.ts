@@ -31,7 +31,7 @@ interface HostsRecord {
   readonly made?: readonly string[];
   /** The lines just before that makehosts, set while it runs. Any difference is attributed to makehosts, even if the agent is killed. */
   readonly making?: readonly string[];
-  /** The lines that a start has removed. */
+  /** The lines that a start has removed. If undefined, any line of a node may have been removed. */
   readonly hidden?: readonly string[];
   /** The lines that a start has put into the block. Any other line in it was added by somebody else. */
   readonly restored?: readonly string[];
@@ -146,11 +146,9 @@ export async function dropRoleLines(saved?: readonly string[]): Promise<void> {
   discardUnfinished(hostsRecord);
   const recorded = recordedHosts();
   if (recorded === undefined) return editNameFile(hostsFile, withoutRestored);
-  const { lines, nodes, made, hidden } = afterMakehosts(recorded);
+  const record = afterMakehosts(recorded);
   const text = repairedText(recorded) ?? hostsText(recorded);
-  await editNameFile(hostsFile, () =>
-    withoutNodeLines(text, nodes, lines, made, { hidden, isSafe: safeToRemove(saved, nodes) }),
-  );
+  await editNameFile(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
   rmSync(hostsRecord, { force: true });
 }
 
@@ -181,23 +179,14 @@ function recordedHosts(): HostsRecord | undefined {
   return readRecord(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
 }
 
-interface Reversal {
-  /** The lines that a start has removed. If undefined, any line of a node may have been removed. */
-  readonly hidden?: readonly string[] | undefined;
-  /** Whether a line can be removed without losing information. */
-  readonly isSafe?: (line: string) => boolean;
-}
-
 /**
  * Returns the hosts text without the lines that name one of `nodes`, are in `made` or look generated, and puts back the lines of `before`
- * that they replaced. Other changes made in the meantime are kept.
+ * that they replaced. Other changes made in the meantime are kept. `isSafe`: whether a line can be removed without losing information.
  */
 export function withoutNodeLines(
   text: string,
-  nodes: readonly string[],
-  before: readonly string[],
-  made: readonly string[] = [],
-  { hidden, isSafe = () => true }: Reversal = {},
+  { lines: before, nodes, made = [], hidden }: HostsRecord,
+  isSafe = (_line: string) => true,
 ): string {
   const [namesNode, isOriginal, isMade] = [nodeLineMatcher(nodes), among(before), among(made)];
   const isNodeLine = (line: string) => isMade(line) || ((looksGenerated(line) || namesNode(line)) && isSafe(line));

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { withFields } from '../host/files/json';
+import { sortedUnique } from '../host/lists';
 import { familyOfEntry, type HostsLine, parseHostsLine } from '../host/names/hosts-file';
 import { staticHostname } from '../host/names/static-hostname';
 import { ownAddresses } from '../host/network/own-addresses';
@@ -22,9 +23,7 @@ interface History {
   readonly hosts: Readonly<Record<string, KnownHost>>;
 }
 
-interface KnownHost {
-  readonly addresses: readonly string[];
-  readonly names: readonly string[];
+interface KnownHost extends OwnNames {
   /** A start on this host has already added the lines of its /etc/hosts that predate the history. */
   readonly isChecked: boolean;
 }
@@ -53,10 +52,9 @@ export async function extendHistory(
   // A start removes no node: it leaves a line out only because this host has its own entry for the name.
   if (outdated) for (const line of filterByPairs(before, lostPairs(before, after))) lines.delete(line);
   const isChecked = outdated !== undefined || history.hosts[thisHost()]?.isChecked === true;
-  const host = { addresses: [...own.addresses].sort(), names: [...own.names].sort(), isChecked };
   await roleState.write(historyName, {
     lines: [...lines].slice(-mostLines),
-    hosts: { ...history.hosts, [thisHost()]: host },
+    hosts: { ...history.hosts, [thisHost()]: { ...own, isChecked } },
   });
 }
 
@@ -73,10 +71,7 @@ export async function outdatedLines(
   const unsaved = lines.filter((line) => !current.has(line));
   if (unsaved.length === 0) return [];
   const history = await readHistory(roleState);
-  const hosts = Object.values(history.hosts).map(({ addresses, names }) => ({
-    addresses: new Set(addresses),
-    names: new Set(names),
-  }));
+  const hosts = Object.values(history.hosts);
   const candidates = unsaved.filter((line) => {
     const entry = parseHostsLine(line);
     return entry !== undefined && !hosts.some((host) => staysOnHost(entry, host));
@@ -141,19 +136,19 @@ function thisHost(): string {
 
 /** A host's addresses and lower-case names, including those of the management node while it holds that role. */
 export interface OwnNames {
-  readonly addresses: ReadonlySet<string>;
-  readonly names: ReadonlySet<string>;
+  readonly addresses: readonly string[];
+  readonly names: readonly string[];
 }
 
 /** The addresses on this node's interfaces, its own name, and the management node's, with the domain and without. */
 export function ownNames({ master, domain }: SiteTable): OwnNames {
-  const addresses = ownAddresses();
+  const addresses = sortedUnique([...ownAddresses(), master]);
   const hostNames = [hostname(), staticHostname() ?? ''].filter(Boolean);
   const names = hostNames.flatMap((name) => {
     const short = name.split('.')[0] ?? name;
     return [name, short, ...(domain ? [`${short}.${domain}`] : [])];
   });
-  return { addresses: new Set([...addresses, master]), names: new Set(names.map((name) => name.toLowerCase())) };
+  return { addresses, names: sortedUnique(names.map((name) => name.toLowerCase())) };
 }
 
 /** Loopback, the unspecified address, link-local and multicast: every host has its own lines for these. */
@@ -165,6 +160,6 @@ const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i;
 
 /** Whether an entry stays behind when the management node moves: it is about this host, is common to all hosts, or has an invalid name. */
 export function staysOnHost({ address, names }: HostsLine, own: OwnNames): boolean {
-  if ((everyHosts.test(address) && !fromMac.test(address)) || own.addresses.has(address)) return true;
-  return names.some((name) => !hostName.test(name) || own.names.has(name.toLowerCase()));
+  if ((everyHosts.test(address) && !fromMac.test(address)) || own.addresses.includes(address)) return true;
+  return names.some((name) => !hostName.test(name) || own.names.includes(name.toLowerCase()));
 }

@@ -56,7 +56,7 @@ export async function restoreHostsEntries(
     await setRoleLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
     if (nodes) await recordNodes(nodes);
   }
-  if (roleState) await save(wholeHostsText(), own, roleState, isRestored ? undefined : outdated);
+  if (roleState) await saveHostsEntries(site, roleState, wholeHostsText(), isRestored ? undefined : outdated);
 }
 
 /**
@@ -76,18 +76,15 @@ async function readSavedEntries(
 }
 
 /** Saves the present names for the next node, and returns the saved lines. @throws as restoreHostsEntries. */
-export async function saveHostsEntries(site: SiteTable, roleState: RoleState, text?: string): Promise<string[]> {
-  return save(text ?? wholeHostsText(), ownNames(site), roleState);
-}
-
-async function save(
-  text: string,
-  own: OwnNames,
+export async function saveHostsEntries(
+  site: SiteTable,
   roleState: RoleState,
+  text = wholeHostsText(),
   outdated?: readonly string[],
 ): Promise<string[]> {
   // A makehosts that was killed has emptied the file.
   if (text === '') return [];
+  const own = ownNames(site);
   const before = asLines(await roleState.read(savedName));
   // Restored lines come first in the file, so sort to get the same list on each node.
   const after = linesToSave(text, own).sort();

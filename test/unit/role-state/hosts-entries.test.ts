@@ -5,7 +5,7 @@ const before = '127.0.0.1 localhost\n\n10.0.0.1 mn1\n';
 const made = '10.0.0.11 cn1 cn1.cluster \n10.0.0.12 cn2 cn2.cluster \n';
 
 function without(text: string, nodes: readonly string[] = ['cn1', 'cn2'], original = before): string {
-  return withoutNodeLines(text, nodes, original.split('\n'));
+  return withoutNodeLines(text, { nodes, lines: original.split('\n') });
 }
 
 test('removing the lines of makehosts restores the file byte for byte', async (t) => {
@@ -44,7 +44,7 @@ test('a node name in a comment does not make a node line', async (t) => {
 test('makehosts lines that name no node, such as those of other interfaces, are removed too', async (t) => {
   const text = `${before}10.1.0.11 cn1-ib0 cn1-ib0.cluster \n10.0.0.9 printer\n${made}`;
   const ofMakehosts = ['10.1.0.11 cn1-ib0 cn1-ib0.cluster '];
-  const left = withoutNodeLines(text, ['cn1', 'cn2'], before.split('\n'), ofMakehosts);
+  const left = withoutNodeLines(text, { nodes: ['cn1', 'cn2'], lines: before.split('\n'), made: ofMakehosts });
   t.equal(left, `127.0.0.1 localhost\n\n10.0.0.1 mn1\n10.0.0.9 printer\n`);
 });
 
@@ -58,13 +58,16 @@ test('node lines are removed in any letter case, and from a file with CRLF', asy
   const crlf = (text: string) => text.replaceAll('\n', '\r\n');
   const own = `${before}10.0.0.11 cn1 # by hand\n`;
   const now = crlf(`${own}10.1.0.12 cn2-ib\n10.0.0.13 cn3 cn3.cluster \n`);
-  t.equal(withoutNodeLines(now, ['cn1', 'cn2'], own.split('\n'), ['10.1.0.12 cn2-ib']), crlf(own));
+  t.equal(
+    withoutNodeLines(now, { nodes: ['cn1', 'cn2'], lines: own.split('\n'), made: ['10.1.0.12 cn2-ib'] }),
+    crlf(own),
+  );
 });
 
 test('a hidden line is restored in its position, but a deleted line is not', async (t) => {
   const [hidden = '', deleted = ''] = made.split('\n');
   const own = `10.0.0.9 printer\n\n${hidden}\n${deleted}\n10.0.0.1 mn1\n`.split('\n');
-  const left = (text: string) => withoutNodeLines(text, ['cn1', 'cn2'], own, [], { hidden: [hidden] });
+  const left = (text: string) => withoutNodeLines(text, { nodes: ['cn1', 'cn2'], lines: own, hidden: [hidden] });
   t.equal(left('10.0.0.9 printer\n\n10.0.0.1 mn1\n'), `10.0.0.9 printer\n\n${hidden}\n10.0.0.1 mn1\n`);
   t.equal(left('10.0.0.9 printer\n10.0.0.1 mn1\n'), `10.0.0.9 printer\n${hidden}\n10.0.0.1 mn1\n`, 'no empty line');
   t.equal(left('10.0.0.1 mn1\n10.0.0.9 printer\n'), `10.0.0.1 mn1\n10.0.0.9 printer\n${hidden}\n`, 'sorted');

@@ -4,13 +4,13 @@ import type { OwnNames } from '../../../lib/role-state/hosts-history';
 import { linesToAdd, linesToSave } from '../../../lib/role-state/saved-hosts';
 
 const own: OwnNames = {
-  addresses: new Set(['127.0.0.1', '10.0.0.1', '10.0.0.100']),
-  names: new Set(['mn1', 'mn1.cluster', 'xcatmn', 'xcatmn.cluster']),
+  addresses: ['127.0.0.1', '10.0.0.1', '10.0.0.100'],
+  names: ['mn1', 'mn1.cluster', 'xcatmn', 'xcatmn.cluster'],
 };
 /** The other node's own names. */
 const others: OwnNames = {
-  addresses: new Set(['127.0.0.1', '10.0.0.2', '10.0.0.100']),
-  names: new Set(['mn2', 'mn2.cluster', 'xcatmn', 'xcatmn.cluster']),
+  addresses: ['127.0.0.1', '10.0.0.2', '10.0.0.100'],
+  names: ['mn2', 'mn2.cluster', 'xcatmn', 'xcatmn.cluster'],
 };
 
 const hosts = `# BEGIN xcatha xcat-vip: kept by the cluster
