@@ -1,16 +1,17 @@
 import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit, stopUnit, waitWhileHeldUp } from '../../host/programs/units';
+import { recallDelegations } from '../../host/storage/delegations';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf } from '../../ocf/failure';
+import type { Log } from '../../ocf/log';
 import { predatesSharedData } from '../../xcat/attached';
 import { make, type SiteTable } from '../../xcat/client';
 import { askService, belongsToRole, catalogue, conflictingUnits, type ServiceName } from '../catalogue';
-import { startDuringRecall } from '../data/delegations';
 import { portProblem } from '../monitor/processes';
 import type { ServiceInstance } from '../selection';
-import type { ConfigGenerator } from '../service';
+import type { ConfigGenerator, Service } from '../service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
 /** How long a started service may take to bind its ports, and an already running one to answer, ms. */
@@ -41,14 +42,15 @@ export async function startService(
   basis: ConfigSource,
   context: ServiceContext,
 ): Promise<ServiceInstance | undefined> {
-  const work = (deadline: Deadline) => {
+  const work = async (deadline: Deadline) => {
     const began = Date.now();
     const start = () => bringUp(service, site, basis, deadline);
-    return startDuringRecall(start, catalogue[service.name], site, deadline, context.log).catch(
-      async (error: unknown) => {
-        throw await withDaemonError(error, service, began, deadline);
-      },
-    );
+    try {
+      return await startDuringRecall(start, catalogue[service.name], site, deadline, context.log);
+    } catch (error) {
+      await addDaemonError(error, service.units[0] ?? '', began, deadline);
+      throw error;
+    }
   };
   const nothingToDo = await runWithRetries('start', service.name, work, context);
   if (nothingToDo === undefined) return withRunningUnits(service);
@@ -56,17 +58,34 @@ export async function startService(
   return undefined;
 }
 
-/** Adds the daemon's own error to a failure that lacks it: xCAT only says that a start failed, and some units start and then exit. */
-async function withDaemonError(
-  error: unknown,
-  { units: [unit = ''] }: NonXcatdService,
-  since: number,
+/**
+ * Starts a service while a dead node's NFSv4 delegations on its files are recalled. A service that only reads the files, such as named,
+ * serves at once; one that fails during the recall is started again afterwards. Returns only after the recall, so that no monitor finds the
+ * service blocked.
+ */
+export async function startDuringRecall<T>(
+  start: () => Promise<T>,
+  { data, dataAt }: Pick<Service, 'data' | 'dataAt'>,
+  site: SiteTable,
   deadline: Deadline,
-): Promise<unknown> {
-  if (!(error instanceof Failure) || !['make-failed', 'not-visible'].includes(error.id)) return error;
+  log: Log,
+): Promise<T> {
+  const directories = [...(data?.directories ?? []), ...(dataAt?.(site).siteDirectories ?? [])];
+  const hadToWait = recallDelegations(directories, deadline).catch((error: unknown) => {
+    log.warning(messageOf(error));
+    return false;
+  });
+  const [first] = await Promise.allSettled([start(), hadToWait]);
+  if (first.status === 'fulfilled') return first.value;
+  if (await hadToWait) return start();
+  throw first.reason;
+}
+
+/** Adds the daemon's own error to a failure that lacks it: xCAT only says that a start failed, and some units start and then exit. */
+async function addDaemonError(error: unknown, unit: string, since: number, deadline: Deadline): Promise<void> {
+  if (!(error instanceof Failure) || !['make-failed', 'not-visible'].includes(error.id)) return;
   const cause = unitProcesses(unit).length === 0 ? await unitError(unit, since, deadline) : '';
   if (cause !== '') error.message = `${error.message}; ${unit}: ${cause}`;
-  return error;
 }
 
 /**
