@@ -14,7 +14,7 @@ export const http: Service = {
   tcp: [usualPort],
   portOf: ({ httpPort }) => httpPort,
   // The distributions' units wait until the last download has ended.
-  stopsAtOnce: true,
+  hooks: () => ['ExecStop=', 'KillSignal=SIGTERM'],
   servesBootFiles: true,
   ask: installProblem,
   hungReason: 'http-install',

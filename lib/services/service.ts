@@ -45,8 +45,6 @@ export interface Service {
   readonly settings?: (unit: UnitDefinition) => readonly string[];
   /** Further [Service] lines, such as those that run xcatha itself. Unlike `settings`, they do not stay after a removal. */
   readonly hooks?: (unit: UnitDefinition) => readonly string[];
-  /** While the cluster owns its unit, a stop does not wait for its clients. */
-  readonly stopsAtOnce?: boolean;
   /** A DHCP offer sends nodes to it: it starts before the DHCP server and stops after it. It has no `data`. */
   readonly servesBootFiles?: boolean;
   /** Without the cluster, xcatd provides it. It is therefore never required of a node, and not left running by a removal. */

@@ -31,13 +31,12 @@ export function ownedUnits(services: readonly ServiceInstance[]): OwnedUnit[] {
 function settingsFor(definition: UnitDefinition): string[] {
   const unit = definition.name;
   const name = serviceNames.find((each) => unitsOf(each).includes(unit));
-  const { supervisor, settings, hooks, data, generator, stopsAtOnce }: Partial<Service> = name ? catalogue[name] : {};
+  const { supervisor, settings, hooks, data, generator }: Partial<Service> = name ? catalogue[name] : {};
   const lines = [
     // `always` also covers SIGTERM, which systemd does not count as a failure. The retries would use up the start limit, which
     // also refuses an administrator's start, so the monitor ends a crash loop instead. [Service] takes only this older name of the limit.
     ...(supervisor === 'systemd' ? ['Restart=always', 'RestartSec=1s', 'StartLimitInterval=0'] : []),
     ...(data && data.directories.length > 0 ? ['ExecStop='] : []),
-    ...(stopsAtOnce ? ['ExecStop=', 'KillSignal=SIGTERM'] : []),
     ...(settings?.(definition) ?? []),
     ...(hooks?.(definition) ?? []),
     ...(generator ? [`ExecStartPost=-${hookCommand('unit-started', unit)}`] : []),

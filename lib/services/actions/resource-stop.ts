@@ -2,7 +2,7 @@ import { releaseUnits } from '../../host/programs/owned-units';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
-import { attempt, Failure, messageOf } from '../../ocf/failure';
+import { Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { openRoleState, type RoleState } from '../../role-state/role-state';
 import { saveHostsEntries } from '../../role-state/saved-hosts';
@@ -10,7 +10,7 @@ import { holdClients } from '../../vip/drop-refusals';
 import { vipState } from '../../vip/state';
 import { attachedSet, sharedStorageAnswers } from '../../xcat/attached';
 import { isSetUp } from '../../xcat/records/local-set';
-import type { ServiceName } from '../catalogue';
+import { conflictingUnits, type ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, notUsedBy, saveServiceDirectories } from '../data/directories';
 import { roleFiles, saveRoleFiles } from '../data/role-files';
@@ -21,7 +21,6 @@ import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { lastRecorded } from '../required/reports';
 import { forgetSite, type Running, recallRunning, running, updateState } from '../running';
 import {
-  ownedUnitNames,
   requestedForAction,
   type ServiceInstance,
   type ServiceOptions,
@@ -134,12 +133,8 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
   if (state && storageAnswers) await keepDisabled(state.services, deadline.within(15_000), log);
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
   if (!isSetUp()) {
-    const services = [...xcatd, ...others];
-    const units = new Set([
-      ...services.flatMap((one) => one.units),
-      ...(attempt(() => ownedUnitNames(services)) ?? []),
-    ]);
-    await releaseUnits([...units], deadline, storageAnswers).catch(warn);
+    const units = [...xcatd, ...others].flatMap((service) => [...service.units, ...conflictingUnits(service)]);
+    await releaseUnits([...new Set(units)], deadline, storageAnswers).catch(warn);
   }
   if (xcatd.length > 0) {
     if (state?.hostsRestored) await endSaving(instance).catch(warn);

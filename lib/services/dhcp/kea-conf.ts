@@ -17,7 +17,7 @@ import {
   identifierOption,
   isServerOption,
   type MissingIdentifier,
-  optionName,
+  optionNames,
   withListedServers,
   withLocationServers,
 } from './options';
@@ -134,7 +134,7 @@ export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Gen
 function nameOfOption(option: KeaValue | undefined): string {
   const [name, code, space] = [memberText(option, 'name'), memberText(option, 'code'), memberText(option, 'space')];
   if (space !== '' && space !== 'dhcp4') return `${space}.${name || code}`;
-  return optionName(code) ?? (name || `option ${code}`);
+  return optionNames[code] ?? (name || `option ${code}`);
 }
 
 /** The network of an object that is an IPv4 subnet. */

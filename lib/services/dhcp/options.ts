@@ -29,11 +29,7 @@ const serverOptions: Readonly<Record<string, string>> = {
   150: 'tftp-server-address',
 };
 const serverOptionNames = new Set(Object.values(serverOptions));
-const optionNames: typeof serverOptions = { ...serverOptions, 12: 'host-name', 17: 'root-path' };
-
-export function optionName(code: string): string | undefined {
-  return optionNames[code];
-}
+export const optionNames: typeof serverOptions = { ...serverOptions, 12: 'host-name', 17: 'root-path' };
 
 export function isServerOption(name: string): boolean {
   return serverOptionNames.has(name);
