@@ -176,13 +176,12 @@ export function updateState(resource: string, change: (known: Running) => Partia
   return state;
 }
 
-/** Records directories that are about to be attached. Returns all that the resource has recorded. Throws system errors. */
-export function recordAttached(resource: string, places: readonly Attachment[]): readonly Attachment[] {
+/** Records directories that are about to be attached. Throws system errors. */
+export function recordAttached(resource: string, places: readonly Attachment[]): void {
   const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
-  const state = updateState(resource, ({ attachedDirectories = [] }) => ({
+  updateState(resource, ({ attachedDirectories = [] }) => ({
     attachedDirectories: [...attachedDirectories.filter(isOther), ...places],
   }));
-  return state?.attachedDirectories ?? places;
 }
 
 /**

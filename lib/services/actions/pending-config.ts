@@ -55,8 +55,8 @@ async function generate(
   if (!roleState) return generateAndStart(service, site, context);
   const { log } = context;
   // Where the site table names another DHCP server than expected, its directories are attached now.
-  const { attachedDirectories } = await restoreServiceData(resource, [service], state.site, roleState, log);
-  const outdated = await backUp(service, attachedDirectories, roleState, log);
+  await restoreServiceData(resource, [service], state.site, roleState, log);
+  const outdated = await backUp(service, running.recall(resource)?.attachedDirectories ?? [], roleState, log);
   const started = await (outdated
     ? startService(service, site, 'asItIs', context)
     : generateAndStart(service, site, context));

@@ -251,8 +251,7 @@ async function restoreAll(
   const idle = services.filter(({ units }) => units.every((unit) => unitProcesses(unit).length === 0));
   const generated = (those: readonly NonXcatdService[]) =>
     serviceNamesOf(those).filter((name) => catalogue[name].generator !== undefined);
-  const restored = roleState && (await restoreServiceData(instance, idle, state.site, roleState, log));
-  const unfit = restored?.pendingConfig ?? generated(idle);
+  const unfit = roleState ? await restoreServiceData(instance, idle, state.site, roleState, log) : generated(idle);
   const pendingConfig = { never: [], auto: unfit, always: generated(services) }[options.regenerate];
   updateState(instance, () => ({ pendingConfig }));
   return pendingConfig;

@@ -38,16 +38,9 @@ import {
   writeDataRecord,
 } from './record';
 
-interface RestoredData {
-  /** All service directories that the resource has attached. */
-  readonly attachedDirectories: readonly Attachment[];
-  /** The services whose configuration xCAT must generate. */
-  readonly pendingConfig: readonly ServiceName[];
-}
-
 /**
- * Records and then attaches the data of the services that a resource is about to start. A configuration is pending if it is missing,
- * unfinished, or does not fit this node.
+ * Records and then attaches the data of the services that a resource is about to start. Returns those whose configuration xCAT must
+ * generate, because it is missing, unfinished, or does not fit this node.
  * @throws Failure `storage-*`, `bind`; system errors.
  */
 export async function restoreServiceData(
@@ -56,20 +49,20 @@ export async function restoreServiceData(
   { master }: SiteTable,
   roleState: RoleState,
   log: Log,
-): Promise<RestoredData> {
+): Promise<ServiceName[]> {
   for (const { name, units } of services) {
     // On a node where it has never run, there would be nothing to attach, and it would write to the node's own disk.
     const missing = catalogue[name].data?.stateDirectories?.[units[0] ?? ''];
     if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
   }
-  const attachedDirectories = recordAttached(resource, serviceAttachments(services, roleState.directory));
+  recordAttached(resource, serviceAttachments(services, roleState.directory));
   let asked: Promise<FormerHosts> | undefined;
   const formerHosts = () => {
     asked ??= formerHostsFor(master, roleState);
     return asked;
   };
   const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, roleState, log)));
-  return { attachedDirectories, pendingConfig: serviceNamesOf(services.filter((_service, index) => !fits[index])) };
+  return serviceNamesOf(services.filter((_service, index) => !fits[index]));
 }
 
 async function restoreOne(
