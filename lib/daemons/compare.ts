@@ -29,20 +29,15 @@ const firstRequestSeconds = 30;
 
 /** One run of xcatha-compare.timer. Usually nothing is due, and the test's code is not loaded. `say` logs a line. */
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
-  const relaying = answerRelayRequests().catch((error: unknown) => say(messageOf(error)));
-  const withdrawing = keepExportsWithdrawn(say).catch((error: unknown) => say(messageOf(error)));
-  await compareAndTest(say).finally(() => Promise.all([relaying, withdrawing]));
+  const duty = doDutyOfRole(say).catch((error: unknown) => say(messageOf(error)));
+  await compareAndTest(say).finally(() => duty);
   if (listedSides().some((side) => uncollectedFiles(side) === undefined))
     await (await import('./late-files.js')).reportLateFiles(say);
 }
 
-async function keepExportsWithdrawn(say: (line: string) => void): Promise<void> {
-  if (attachedSet() === undefined) await (await import('./passive-exports.js')).withdrawStaleExports(say);
-}
-
-/** On the active node, does what the set-up of another node asks for. */
-async function answerRelayRequests(): Promise<void> {
-  if (attachedSet() === undefined) return;
+/** A passive node keeps its exports withdrawn. The active one does what the set-up of another node asks for. */
+async function doDutyOfRole(say: (line: string) => void): Promise<void> {
+  if (attachedSet() === undefined) return (await import('./passive-exports.js')).withdrawStaleExports(say);
   const { serveRequests: serve } = await import('../steps/relay/channel.js');
   await serve(async (node, request) => (await import('../setup/relay/requests.js')).handleRequest(node, request));
 }
