@@ -48,8 +48,9 @@ export function addConfigFile(program: Command): (problem: string) => string {
       requireKnownKeys(settings, program, file);
       // The file says what the pair has, not what is to be retired.
       const isMeant = ({ key }: ConfigEntry) => action.name() !== 'retire' || !cumulativeKeys.includes(key);
-      for (const setting of settings.filter(isMeant)) apply(setting, action, file);
-      for (const { key, line } of settings) places.set(key, `${file} line ${line}`);
+      for (const setting of settings.filter(isMeant)) {
+        if (apply(setting, action, file)) places.set(setting.key, `${file} line ${setting.line}`);
+      }
       // The file describes a set-up, so the other subcommands are expected to use little of it.
       if (action === program || action.name() === 'generate') warnOfUnused(settings, action, program, file);
     } catch (error) {
@@ -62,8 +63,8 @@ export function addConfigFile(program: Command): (problem: string) => string {
     }
   });
   return (problem) => {
-    const key = /^--([a-z-]+) /.exec(problem)?.[1];
-    const place = key !== undefined && fromFile(program, key) ? places.get(key) : undefined;
+    const [, key = ''] = /^--([a-z-]+) /.exec(problem) ?? [];
+    const place = places.get(key);
     return place ? `${place}: ${problem.slice(2)}` : problem;
   };
 }
@@ -78,11 +79,6 @@ function warnOfUnused(settings: readonly ConfigEntry[], action: Command, program
   const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
   const user = action === program ? 'the set-up' : action.name();
   if (unused.length > 0) warn(program.name(), `${file}: ${user} does not use ${unused.join(', ')}`);
-}
-
-function fromFile(program: Command, key: string): boolean {
-  const option = program.options.find((candidate) => candidate.name() === key);
-  return option !== undefined && program.getOptionValueSource(option.attributeName()) === 'config';
 }
 
 /** Returns the options of the program and its subcommands that the file may set. */
@@ -162,19 +158,20 @@ function requireKnownKeys(settings: readonly ConfigEntry[], program: Command, fi
   if (problems.length > 0) throw new Refusal(problems);
 }
 
-/** Applies a setting to a command that has this option. A value from the command line takes precedence. @throws Refusal. */
-function apply({ key, value, line }: ConfigEntry, command: Command, file: string): void {
+/** Applies a setting to a command that has this option, unless the command line sets it. Returns whether it did. @throws Refusal. */
+function apply({ key, value, line }: ConfigEntry, command: Command, file: string): boolean {
   const option = command.options.find((candidate) => candidate.name() === key);
-  if (!option) return;
+  if (!option) return false;
   const name = option.attributeName();
   const source = command.getOptionValueSource(name);
   if (source === 'cli' && cumulativeKeys.includes(key)) {
     command.setOptionValueWithSource(name, [...new Set([...command.getOptionValue(name), value])], source);
   }
-  if (source !== undefined && source !== 'default' && source !== 'config') return;
+  if (source !== undefined && source !== 'default' && source !== 'config') return false;
   const earlier = source === 'config' ? command.getOptionValue(name) : undefined;
   try {
     command.setOptionValueWithSource(name, optionValue(option, value, earlier), 'config');
+    return true;
   } catch (error) {
     throw new Refusal([`${file} line ${line}: ${key} "${value}": ${messageOf(error)}`]);
   }

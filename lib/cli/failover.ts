@@ -63,7 +63,8 @@ export function failoverCommand(): Command {
 
 async function failOver(driver: Driver, texts: OptionTexts): Promise<void> {
   const options = optionValues(texts);
-  requireValid(texts, options);
+  const problem = optionProblem(texts, options);
+  if (problem) throw new Failure('bad-option', problem);
   const drill = (isRepeated: boolean) => driver.whilePlanning((waiting) => planDrill(options, isRepeated, waiting));
   const move = () => planFailover(options.activate ? 'activate' : 'deactivate', options);
   await withFailoverLock(async () => {
@@ -80,19 +81,17 @@ function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   return { exitCode, lines: [`${error.message}${/\n .*$/.test(error.message) ? '\n' : ' '}[${id}]`] };
 }
 
-function requireValid(texts: OptionTexts, options: Options): void {
+function optionProblem(texts: OptionTexts, options: Options): string | undefined {
   const { isActive, activate, deactivate, drill, json, ownerIsOff } = options;
   // --is-active on its own is handled before this module is loaded.
-  if (isActive) throw refusal('--is-active takes no other options');
-  if (drill && (activate || deactivate)) throw refusal('--drill moves both ways: omit --activate and --deactivate');
-  if (!drill && activate === deactivate) {
-    throw refusal('give either --activate or --deactivate: see xcatha-failover --help');
-  }
-  for (const { option, problem } of givenOptionProblems(options)) throw refusal(`${flagsOf(option)}: ${problem}`);
-  if (ownerIsOff !== undefined && !activate) throw refusal('--owner-is-off can only be used with --activate');
-  if (json && !drill) throw refusal('--json can only be used with --drill');
+  if (isActive) return '--is-active takes no other options';
+  if (drill && (activate || deactivate)) return '--drill moves both ways: omit --activate and --deactivate';
+  if (!drill && activate === deactivate) return 'give either --activate or --deactivate: see xcatha-failover --help';
+  for (const { option, problem } of givenOptionProblems(options)) return `${flagsOf(option)}: ${problem}`;
+  if (ownerIsOff !== undefined && !activate) return '--owner-is-off can only be used with --activate';
+  if (json && !drill) return '--json can only be used with --drill';
   const badTime = texts.waitForRequests !== undefined && optionTable.waitForRequests.problem(texts.waitForRequests);
-  if (badTime) throw refusal(`--wait-for-requests: ${badTime}`);
+  return badTime ? `--wait-for-requests: ${badTime}` : undefined;
 }
 
 /** Makes a plan, compares it with the options, and waits for running requests or warns of them. */
@@ -103,7 +102,7 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
 ): Promise<Plan & { readonly warnings: readonly string[] }> {
   let plan = await makePlan(false);
   for (const problem of conflictingOptions(options, plan.parameters))
-    throw refusal(`${problem}: omit the option, or correct it`);
+    throw new Failure('bad-option', `${problem}: omit the option, or correct it`);
   if (options.ownerIsOff !== undefined && pacemakerRuns()) {
     log.warning('--owner-is-off has no effect while Pacemaker runs: the cluster relies on fencing');
   }
@@ -137,8 +136,4 @@ function performMove(driver: Driver, move: FailoverPlan): Promise<void> {
       for (const line of report?.degraded ?? []) driver.conclude(`degraded: ${line}\n`);
     },
   });
-}
-
-function refusal(text: string): Failure {
-  return new Failure('bad-option', text);
 }

@@ -48,23 +48,23 @@ export async function generate(texts: OptionTexts): Promise<string> {
   const missing = problems.filter((problem) => problem.text === undefined).map((problem) => flagsOf(problem.option));
   if (missing.length > 0) {
     const are = missing.length === 1 ? 'is' : 'are';
-    throw badOption(`${missing.join(' and ')} ${are} required: see xcatha-setup generate --help`);
+    throw new Failure('bad-option', `${missing.join(' and ')} ${are} required: see xcatha-setup generate --help`);
   }
   const [wrong] = problems;
   if (wrong) {
     const given = wrong.text ? ` ${printable(wrong.text)}` : '';
-    throw badOption(`${flagsOf(wrong.option)}${given}: ${wrong.problem}`);
+    throw new Failure('bad-option', `${flagsOf(wrong.option)}${given}: ${wrong.problem}`);
   }
   const [problem] = [...features.flatMap((feature) => feature.optionProblems(options)), ...fileSystemProblems(options)];
-  if (problem) throw badOption(problem);
+  if (problem) throw new Failure('bad-option', problem);
   const storage = options.after === undefined ? undefined : await storageOf(options.after);
   for (const name of ['notOn', 'prefer', 'ping'] as const) {
     const text = texts[name];
     const bad = text !== undefined && optionTable[name].problem(text);
-    if (bad) throw badOption(`${flagsOf(name)} ${printable(text)}: ${bad}`);
+    if (bad) throw new Failure('bad-option', `${flagsOf(name)} ${printable(text)}: ${bad}`);
   }
   const [fencesWrong] = fenceProblems(options);
-  if (fencesWrong) throw badOption(fencesWrong);
+  if (fencesWrong) throw new Failure('bad-option', fencesWrong);
   const { fences, existing } = await fencingToGenerate(options.fences ?? []);
   // Use the same defaults as the set-up.
   const { ip = '', directory = '', attach = 'bind' } = options;
@@ -121,8 +121,4 @@ async function fencingToGenerate(texts: readonly string[]) {
   }
   for (const warning of warnings) warn('xcatha-setup', warning);
   return { fences, existing };
-}
-
-function badOption(text: string): Failure {
-  return new Failure('bad-option', text);
 }

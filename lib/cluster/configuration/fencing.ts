@@ -41,11 +41,11 @@ export function fenceProblem(text: string): string | undefined {
  */
 export function readFence(text: string): FenceRequest {
   const parsed = parseFence(text);
-  if (typeof parsed === 'string') throw badFence(`--fence ${text.split(':')[0]}: ${parsed}`);
+  if (typeof parsed === 'string') throw new Failure('bad-option', `--fence ${text.split(':')[0]}: ${parsed}`);
   const params = Object.entries(parsed.params).map(([key, given]) => {
     const value = given.startsWith('@/') ? secretFrom(given.slice(1)) : given;
     const problem = whyUnstorable(value);
-    if (problem) throw badFence(`--fence ${parsed.node}: ${key} ${problem}: choose another value`);
+    if (problem) throw new Failure('bad-option', `--fence ${parsed.node}: ${key} ${problem}: choose another value`);
     return [key, value];
   });
   const secrets = Object.keys(parsed.params).filter(
@@ -119,12 +119,8 @@ function secretFrom(file: string): string {
   try {
     return readSecretLine(file);
   } catch (error) {
-    throw badFence(`--fence: ${messageOf(error)}`);
+    throw new Failure('bad-option', `--fence: ${messageOf(error)}`);
   }
-}
-
-function badFence(text: string): Failure {
-  return new Failure('bad-option', text);
 }
 
 /**
