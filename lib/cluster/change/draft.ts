@@ -57,7 +57,7 @@ export async function changeCib(
   { text }: Cib,
   access: ClusterAccess,
   work: (draft: Draft) => Promise<void>,
-  backups: string = backupDirectory,
+  backups?: string,
 ): Promise<string | undefined> {
   const patch = await draftPatch(text, access, work);
   if (patch === '') return undefined;
@@ -101,7 +101,7 @@ export async function applyPatch(patch: string, access: ClusterAccess): Promise<
 }
 
 /** Saves the CIB in a file that only root can read, and returns its path. Throws system errors. */
-export function backUpCib(before: string, directory: string): string {
+export function backUpCib(before: string, directory = backupDirectory): string {
   ensureDirSync(directory, 0o700);
   const path = join(directory, `cib-${new Date().toISOString().replace(/[:.]/g, '-')}.xml`);
   writeDurably(path, before, 0o600);

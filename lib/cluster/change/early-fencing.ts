@@ -4,7 +4,7 @@ import type { FenceRequest } from '../configuration/fencing';
 import { buildModel } from '../configuration/model';
 import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
-import { applyPatch, backUpCib, backupDirectory, type Draft, draftPatch } from './draft';
+import { applyPatch, backUpCib, type Draft, draftPatch } from './draft';
 import { requireValues } from './read-back';
 
 /** Whether Pacemaker starts no resource at all, because fencing is on and there is no device. */
@@ -33,7 +33,7 @@ export async function registerFencing(fences: readonly FenceRequest[], options: 
     }
     requireValues(fences, await queryCib(draft.access));
   });
-  const backup = backUpCib(cib.text, backupDirectory);
+  const backup = backUpCib(cib.text);
   await applyPatch(patch, {});
   return backup;
 }

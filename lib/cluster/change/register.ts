@@ -10,16 +10,7 @@ import { type GroupOptions, optionProblems } from '../configuration/resources';
 import { remedyText } from '../remedy';
 import { optInCluster, registeredParameters } from '../state/group';
 import { hasOldRoles, resolveStorage } from '../state/storage';
-import {
-  applyPatch,
-  backUpCib,
-  backupDirectory,
-  type Draft,
-  deleteElements,
-  draftPatch,
-  merge,
-  verifyDraft,
-} from './draft';
+import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, merge, verifyDraft } from './draft';
 import { type Edits, editFailureTimeouts } from './fencing-changes';
 import { examineFencing, type FencingRequest } from './fencing-requirements';
 import { requireValues } from './read-back';
@@ -123,7 +114,7 @@ export async function planRegistration(
 export async function register(
   request: RegistrationRequest,
   access: ClusterAccess = {},
-  backups: string = backupDirectory,
+  backups?: string,
 ): Promise<RegistrationResult> {
   const { drafted } = request;
   const isCurrent = drafted && configurationIn(drafted.before) === configurationIn((await queryCib(access)).text);

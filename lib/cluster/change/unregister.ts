@@ -1,4 +1,4 @@
-import type { Deadline } from '../../ocf/deadline';
+import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
 import {
@@ -163,8 +163,7 @@ async function ensureStopped(stopBy: Deadline | undefined, access: ClusterAccess
   }
   const args = ['--resource', groupId, '--meta', '--set-parameter', 'target-role', '--parameter-value', 'Stopped'];
   await runToolOk('crm_resource', args, access);
-  while ((await running({ ...access, deadline: stopBy })).length > 0) {
-    if (stopBy.passed()) throw new Failure('cluster-wait', `stopping ${groupId}: not in time`);
-    await stopBy.sleep(1000);
-  }
+  const hasStopped = async () => (await running({ ...access, deadline: stopBy })).length === 0;
+  if (!(await waitUntil(hasStopped, stopBy, 1000)))
+    throw new Failure('cluster-wait', `stopping ${groupId}: not in time`);
 }

@@ -12,6 +12,7 @@ import {
   type Companion,
   type Constraint,
   companionsOf,
+  type FenceDevice,
   provider,
   type Resource,
 } from './model';
@@ -58,15 +59,13 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   return format === 'crm' ? endContinuations(filled) : filled;
 }
 
-type Fence = ClusterModel['fences'][number];
-
-function hasMeta({ meta }: Fence, name: string): boolean {
+function hasMeta({ meta }: FenceDevice, name: string): boolean {
   return meta.settings.some((one) => one.name === name);
 }
 
 /** Leaves the "on" to Pacemaker, for a template with its own meta attributes. The parameter alone would leave a fenced node off. */
-function withOwnPowerOn(fence: Fence): Fence {
-  const without = (set: Fence['meta'], name: string) => ({
+function withOwnPowerOn(fence: FenceDevice): FenceDevice {
+  const without = (set: FenceDevice['meta'], name: string) => ({
     ...set,
     settings: set.settings.filter((one) => one.name !== name),
   });

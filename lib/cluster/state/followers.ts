@@ -35,13 +35,8 @@ export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: 
   });
 }
 
-/** A unit of the site with the id of its resource. */
-export interface RegisteredUnit extends SiteUnit {
-  readonly id: string;
-}
-
-/** The site's units that are registered, in start order. */
-export function registeredUnits(cib: Cib): RegisteredUnit[] {
+/** The site's units that are registered, in start order, each with the id of its resource. */
+export function registeredUnits(cib: Cib): (SiteUnit & { readonly id: string })[] {
   return primitives(cib).flatMap((resource) => {
     const { id = '', class: standard, type = '' } = resource.attributes;
     if (!id.startsWith(unitPrefix) || standard !== 'systemd') return [];

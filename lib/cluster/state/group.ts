@@ -77,16 +77,13 @@ export interface MoveConstraint {
   readonly ends: number | undefined;
 }
 
-function moveElements(cib: Cib): XmlElement[] {
-  return constraints(cib).filter(
-    ({ attributes: { id = '', rsc = '' } }) =>
-      /^cli-(ban|prefer)-/.test(id) && (ownIds.includes(rsc) || isBesideGroup(rsc)),
-  );
+function isMove({ attributes: { id = '', rsc = '' } }: XmlElement): boolean {
+  return /^cli-(ban|prefer)-/.test(id) && (ownIds.includes(rsc) || isBesideGroup(rsc));
 }
 
 /** All move constraints on the group and its resources. */
 export function moveConstraints(cib: Cib): MoveConstraint[] {
-  return moveElements(cib).map(readConstraint);
+  return constraints(cib).filter(isMove).map(readConstraint);
 }
 
 /** Those whose lifetime has not passed. The others stay in the CIB, without effect. */
@@ -111,9 +108,8 @@ function readConstraint(constraint: XmlElement): MoveConstraint {
 
 /** Returns all constraints that permanently ban the group from a node. Move constraints do not count. */
 export function bans(cib: Cib): { readonly id: string; readonly node: string }[] {
-  const moves = moveElements(cib);
   return constraints(cib)
-    .filter((constraint) => !moves.includes(constraint))
+    .filter((constraint) => !isMove(constraint))
     .filter(({ attributes: { rsc, score = '' } }) => rsc === groupId && /^-inf(inity)?$/i.test(score))
     .flatMap(({ attributes: { id = '', node } }) => (node === undefined ? [] : [{ id, node }]));
 }

@@ -1,5 +1,5 @@
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { statSync } from 'node:fs';
+import { filesIn } from '../../host/files/local-file';
 import { run } from '../../host/programs/run';
 import { attempt } from '../../ocf/failure';
 import { type Cib, listedNodes } from '../../pacemaker/cib';
@@ -71,9 +71,8 @@ export async function clusterLog(cib: Cib, now: Date): Promise<ClusterLog> {
 }
 
 function latestFiles(): string[] {
-  const files = readdirSync(directory).filter((name) => /^pacemaker\.log([-.]\d+)?(\.gz)?$/.test(name));
-  const aged = files.map((name) => join(directory, name)).map((path) => ({ path, at: statSync(path).mtimeMs }));
-  const newestFirst = aged.sort((one, other) => other.at - one.at).map(({ path }) => path);
+  const files = filesIn(directory, /^pacemaker\.log([-.]\d+)?(\.gz)?$/);
+  const newestFirst = files.sort((one, other) => statSync(other).mtimeMs - statSync(one).mtimeMs);
   return newestFirst.slice(0, 2).reverse();
 }
 

@@ -57,11 +57,13 @@ function isFencing(element: XmlElement): boolean {
   return primitives.length > 0 && primitives.every((primitive) => primitive.attributes.class === 'stonith');
 }
 
+/** The groups and clones around a resource, from the inside out. */
+function enclosing({ parent }: XmlElement): XmlElement[] {
+  return parent && parent.name !== 'resources' ? [parent, ...enclosing(parent)] : [];
+}
+
 function cloneAround(element: XmlElement): XmlElement | undefined {
-  for (let outer = element.parent; outer; outer = outer.parent) {
-    if (outer.name === 'clone' || outer.name === 'master') return outer;
-  }
-  return undefined;
+  return enclosing(element).find(({ name }) => name === 'clone' || name === 'master');
 }
 
 /** `master` is how Pacemaker 1.1 wrote a promotable clone; 2.x still reads it. */
@@ -81,13 +83,9 @@ export function hasOldRoles({ schema }: Cib): boolean {
  * For each Filesystem resource that mounts the directory or a parent of it, returns its id and those of its enclosing groups and clones.
  */
 export function filesystemsOf(cib: Cib, directory: string): string[][] {
-  return filesystemResources(cib, directory).map((primitive) => {
-    const ids: string[] = [];
-    for (let one: XmlElement | undefined = primitive; one && one.name !== 'resources'; one = one.parent) {
-      ids.push(one.attributes.id ?? '');
-    }
-    return ids;
-  });
+  return filesystemResources(cib, directory).map((primitive) =>
+    [primitive, ...enclosing(primitive)].map(({ attributes: { id = '' } }) => id),
+  );
 }
 
 /** The nodes on which any part of a resource is active or, for a promotable clone, promoted. */

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { deferredResults } from '../../../lib/cluster/state/deferred-results';
+import { deferredResults } from '../../../lib/cluster/state/failures';
 import { parseCib } from '../../../lib/pacemaker/cib';
 
 test('the degraded attribute of a monitor whose interval has changed is ignored', async (t) => {
