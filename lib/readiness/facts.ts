@@ -9,7 +9,7 @@ import { isSamePort, listeningSockets } from '../host/network/sockets';
 import { apacheConfiguration } from '../host/programs/apache';
 import { localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
-import { programName } from '../host/programs/processes';
+import { procText, programName } from '../host/programs/processes';
 import { failureCause, isInstalled, run } from '../host/programs/run';
 import { unitDefinition } from '../host/programs/unit-definition';
 import type { Deadline } from '../ocf/deadline';
@@ -181,11 +181,11 @@ async function missingLocales(locales: readonly string[], deadline: Deadline): P
 
 /** The processes that listen at the ports of the services, each with the unit that it runs in. */
 async function portHolders(needs: Needs, deadline: Deadline) {
-  const ports = portsOf(needs);
+  const ports = portsOf(needs.services);
   return (await listeningSockets(deadline)).flatMap(({ pids, ...socket }) => {
     if (pids.length === 0 || !ports.some((port) => isSamePort(port, socket))) return [];
     const pid = Math.min(...pids);
-    const unit = /([^/]+)\.service$/m.exec(attempt(() => readLocalFile(`/proc/${pid}/cgroup`)) ?? '')?.[1];
+    const unit = /([^/]+)\.service$/m.exec(procText(`${pid}/cgroup`))?.[1];
     return [{ ...socket, pid, program: programName(pid), unit }];
   });
 }

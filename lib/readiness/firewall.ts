@@ -1,6 +1,6 @@
 import { joinRemedies, remedy } from '../cluster/remedy';
 import { askFirewalld } from '../host/network/firewalld';
-import { isSamePort, portText } from '../host/network/sockets';
+import { portText } from '../host/network/sockets';
 import { ownAddressBeside } from '../host/network/virtual-address';
 import { unitProcesses } from '../host/programs/unit-processes';
 import type { Deadline } from '../ocf/deadline';
@@ -14,7 +14,7 @@ import { type Finding, findingMessage, listText, ok, warning } from '../site/fin
 import { type Check, check, type SiteQuestions, settingsOrSkip } from '../site/site';
 import { unknownSite } from '../xcat/client';
 import type { ServicePort } from './messages';
-import { publicPorts, readNeeds, servicePorts } from './needs';
+import { portsOf, publicPorts, readNeeds, servicePorts } from './needs';
 
 // What firewalld lets in on this node. The readiness test sees every firewall, but only that of a passive node in a running pair.
 
@@ -44,10 +44,8 @@ async function portsInUse(site: Site, deadline: Deadline): Promise<ServicePort[]
   const services =
     valueIfKnown(await site.roleServices())?.running ??
     (await chooseServices(requestedServices({}), undefined, deadline));
-  const ports = services
-    .filter(({ name }) => !isConsoleServer(name) && !catalogue[name].externalReason?.(table))
-    .flatMap(({ name }) => servicePorts(name, table).map((port) => ({ ...port, service: name })));
-  return ports.filter((port, at) => ports.findIndex((other) => isSamePort(port, other)) === at);
+  const served = services.filter(({ name }) => !isConsoleServer(name) && !catalogue[name].externalReason?.(table));
+  return portsOf(served.map(({ name }) => ({ name, sockets: servicePorts(name, table) })));
 }
 
 export const firewallCheck: Check<FirewallFacts> = check(

@@ -1,16 +1,14 @@
-import { readlinkSync } from 'node:fs';
 import { databaseFor, serverKinds } from '../database/engines';
 import { hasClusters } from '../database/postgresql/server';
 import { type Accounts, localAccounts } from '../host/accounts';
-import { readLocalFile } from '../host/files/local-file';
 import { fields, line, listOf, matching, number, optional, word } from '../host/files/shape';
 import { sortedUnique } from '../host/lists';
 import { heldAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
+import { procLink, procText } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { daemonTimeZone, offsetReader } from '../host/time-zone';
 import type { Deadline } from '../ocf/deadline';
-import { attempt } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import type { Cib } from '../pacemaker/cib';
 import { nodeAttributes } from '../pacemaker/node-attributes';
@@ -199,7 +197,9 @@ function neededPaths({ directory, attachments }: Settings, cib: Cib): Needs['pat
 }
 
 /** Each port of the services once. */
-export function portsOf({ services }: Needs): ServicePort[] {
+export function portsOf(
+  services: readonly { readonly name: string; readonly sockets: readonly Port[] }[],
+): ServicePort[] {
   const ports = services.flatMap(({ name, sockets }) =>
     sockets.map(({ protocol, port }) => ({ protocol, port, service: name })),
   );
@@ -208,7 +208,7 @@ export function portsOf({ services }: Needs): ServicePort[] {
 
 /** The ports that the firewall has to let in. */
 export function publicPorts(needs: Needs): ServicePort[] {
-  return portsOf(needs).filter(({ service }) => service !== needs.localService);
+  return portsOf(needs.services).filter(({ service }) => service !== needs.localService);
 }
 
 /** The ports at which the readiness test probes the firewall. */
@@ -272,7 +272,7 @@ function neededService(
   const processes = units.flatMap(unitProcesses);
   const sockets = atPorts.filter(({ pids }) => isInKernel || pids.some((pid) => processes.includes(pid)));
   const holders = sortedUnique(sockets.flatMap(({ pids }) => pids));
-  const statuses = holders.map((pid) => attempt(() => readLocalFile(`/proc/${pid}/status`)) ?? '');
+  const statuses = holders.map((pid) => procText(`${pid}/status`));
   const idsOf = (field: RegExp) => statuses.map((text) => Number(field.exec(text)?.[1]));
   const socketTexts = sockets.map(({ protocol, port, address }) => JSON.stringify({ protocol, port, address }));
   return {
@@ -280,9 +280,7 @@ function neededService(
     units,
     sockets: sortedUnique(socketTexts).map((text) => JSON.parse(text)),
     // An upgrade may have replaced the file.
-    programs: sortedUnique(
-      holders.flatMap((pid) => attempt(() => readlinkSync(`/proc/${pid}/exe`))?.replace(/ \(deleted\)$/, '') ?? []),
-    ),
+    programs: sortedUnique(holders.flatMap((pid) => procLink(`${pid}/exe`)?.replace(/ \(deleted\)$/, '') ?? [])),
     users: Object.keys(accountsWithIds(accounts.users, idsOf(/^Uid:\s+\d+\s+(\d+)/m))),
     groups: Object.keys(accountsWithIds(accounts.groups, idsOf(/^Gid:\s+\d+\s+(\d+)/m))),
   };

@@ -1,13 +1,12 @@
 import { uptimeSeconds } from '../../host/clock';
 import { exportFiles, exportsDirectory, type NfsExport, parseExports } from '../../host/exports';
 import { Fingerprinter, type Fingerprints, type KnownDigests } from '../../host/files/fingerprint';
-import { readLocalFile } from '../../host/files/local-file';
 import { isSkipped } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { addressOf, readRoutes } from '../../host/network/routes';
 import { installedPackages, packageDatabases } from '../../host/packages';
-import { processStartTime } from '../../host/programs/processes';
+import { processStartTime, procText } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
@@ -65,14 +64,8 @@ interface Settings extends Pick<Listing, 'ignored' | 'xcatVersion'> {
 
 export type Given = Pick<Listing, 'isActive' | 'scope' | 'ignoredByOthers'>;
 
-export interface Measurement {
-  readonly listing: Listing;
-  /** Undefined if it is as it was. */
-  readonly memory: Memory | undefined;
-}
-
-/** Lists this host, and changes nothing. @throws Failure as runOk; system errors. */
-export async function measure(given: Given, key: Buffer, kept: Memory, deadline: Deadline): Promise<Measurement> {
+/** Lists this host, and changes nothing. The new `memory` is undefined if it is as it was. @throws Failure as runOk; system errors. */
+export async function measure(given: Given, key: Buffer, kept: Memory, deadline: Deadline) {
   const unsafe = mayHang(given.scope);
   const hosts = hostWords();
   // What an earlier release has kept lacks the words in the files, and more.
@@ -261,9 +254,7 @@ async function listPackages(
 /** The kernel's settings for routing packets of other hosts. */
 function forwarding(): Listing['forwarding'] {
   const settings = ['net.ipv4.ip_forward', 'net.ipv6.conf.all.forwarding'];
-  return Object.fromEntries(
-    settings.map((name) => [name, readLocalFile(`/proc/sys/${name.replaceAll('.', '/')}`)?.trim() ?? '0']),
-  );
+  return Object.fromEntries(settings.map((name) => [name, procText(`sys/${name.replaceAll('.', '/')}`).trim() || '0']));
 }
 
 /** Clients ignore a server that is not synchronised, unless it has `local stratum`, with which chronyd reports that it is. */
