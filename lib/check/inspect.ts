@@ -18,14 +18,13 @@ import { fencingChecks } from '../site/rules/fencing';
 import { groupChecks } from '../site/rules/group';
 import { hostChecks } from '../site/rules/host';
 import { nameChecks } from '../site/rules/names';
-import { networkdCheck, resolverCheck } from '../site/rules/network-managers';
 import { nodeChecks } from '../site/rules/nodes';
 import { runningChecks } from '../site/rules/running';
 import { serviceNodeCheck } from '../site/rules/service-nodes';
 import { serviceChecks, serviceSettingChecks } from '../site/rules/services';
 import { storageChecks } from '../site/rules/storage';
 import { upgradeChecks } from '../site/rules/upgrades';
-import { networkChecks, sshCheck } from '../site/rules/vip';
+import { networkChecks } from '../site/rules/vip';
 import { xcatChecks } from '../site/rules/xcat';
 import { type Check, siteQuestions } from '../site/site';
 import { stuckBootQuestions, stuckBootsCheck } from './stuck-boots';
@@ -56,8 +55,8 @@ export const checkGroups: Readonly<Record<string, readonly [about: string, check
   storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
   nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks, readinessCheck]],
-  network: ['the virtual IP address', [...networkChecks, networkdCheck, sshCheck, ...extraVipChecks]],
-  names: ['names', [...nameChecks, resolverCheck]],
+  network: ['the virtual IP address', [...networkChecks, ...extraVipChecks]],
+  names: ['names', nameChecks],
   database: ['the database', databaseChecks],
   xcat: ['xCAT', [...xcatChecks, serviceNodeCheck, stuckBootsCheck]],
   services: ['services', [...serviceChecks, ...unitChecks, ...serviceSettingChecks, firewallCheck]],

@@ -1,5 +1,6 @@
+import { resourceDefinitions, vip } from '../cluster/configuration/resources';
 import { type Command, guarded, joinRemedies, type Remedy, remedy } from '../cluster/remedy';
-import { operations } from '../cluster/state/history';
+import { latest, type OperationRecord, operations } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
 import { shortName } from '../host/names/hosts-file';
 import { shellWord } from '../host/programs/shell-word';
@@ -10,13 +11,12 @@ import { type Fact, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../si
 import type { Cluster } from '../site/facts/cluster';
 import { type Finding, mergeFindings, ok, warning } from '../site/finding';
 import { type Check, check, type SiteQuestions } from '../site/site';
-import { type StuckNode, shortStatuses, stuckNodes } from '../xcat/boot-status';
+import { type Outage, type StuckNode, shortStatuses, stuckNodes } from '../xcat/boot-status';
 import { type Row, type SiteTable, siteOf } from '../xcat/client';
 import { pastableRanges } from '../xcat/node-range';
 import { groupedBy } from '../xcat/references/change';
 import { enabledRows } from '../xcat/references/rows';
-import { recordedMove } from './status/last-move';
-import { outagesSince } from './status/outages';
+import { type LastMove, recordedMove } from './status/last-move';
 
 /** The compute nodes whose boot the last takeover, or a restart since, may have cut off. */
 export interface StuckBoots {
@@ -72,6 +72,31 @@ export async function findStuckBoots(cluster: Cluster | undefined, sources: Boot
     isRecent: age < bootSeconds,
     isOld: age > warningSeconds,
   };
+}
+
+/** Returns when the management node did not serve: during its last move, and during each restart of one of its resources since. */
+export function outagesSince(move: LastMove, history: readonly OperationRecord[]): Outage[] {
+  const resources = resourceDefinitions.map(({ name }) => {
+    const own = history
+      .filter(({ resource, node, since }) => resource === name && node === move.to && since >= Math.floor(move.at))
+      .toSorted((one, other) => one.since - other.since);
+    const starts = own.filter(({ task, code }) => task === 'start' && code === 0);
+    // Pacemaker also records a reload as a start, but without a stop.
+    const restarts = starts.slice(1).flatMap(({ since, ended }, index) => {
+      const stop = own.find((one) => one.task === 'stop' && one.since > (starts[index]?.since ?? 0));
+      return stop && stop.since <= since ? [{ began: stop.since, ended }] : [];
+    });
+    return { up: starts[0]?.ended ?? move.at, restarts };
+  });
+  const ended = Math.max(...resources.map(({ up }) => up));
+  return [{ began: beginningOf(move, history), ended }, ...resources.flatMap(({ restarts }) => restarts)];
+}
+
+/** A stop long before the start is not part of the move's timeline, but the outage began with it. */
+function beginningOf({ at, course: [first] }: LastMove, history: readonly OperationRecord[]): number {
+  if (first?.at !== undefined && first.event !== 'begun') return first.at;
+  const last = latest(history.filter((one) => one.resource === vip.name && one.task !== 'monitor' && one.since < at));
+  return last?.task === 'stop' ? last.since : at;
 }
 
 /** `check` has read the tables anyway. */

@@ -9,7 +9,7 @@ import { isConsoleServer } from '../services/consoles';
 import { running } from '../services/running';
 import { chooseServices, requestedServices } from '../services/selection';
 import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../site/fact';
-import { ownSite } from '../site/facts/site-table';
+import { ownSite } from '../site/facts/own-xcat';
 import { type Finding, findingMessage, listText, ok, warning } from '../site/finding';
 import { type Check, check, type SiteQuestions, settingsOrSkip } from '../site/site';
 import { unknownSite } from '../xcat/client';

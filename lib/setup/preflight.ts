@@ -68,7 +68,7 @@ import { unsafeRepairProblem } from '../site/rules/device';
 import { keaDdnsFinding } from '../site/rules/dhcp';
 import { selinuxFinding, toolFinding } from '../site/rules/host';
 import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../site/rules/mounts';
-import { resolverFinding } from '../site/rules/network-managers';
+import { resolverFinding } from '../site/rules/names';
 import { engineProblem, leftBehindProblem } from '../site/rules/own-xcat';
 import { exportsFinding, namedVariantFinding } from '../site/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';

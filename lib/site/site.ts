@@ -44,14 +44,13 @@ import { forecastLoss } from './facts/forecast';
 import * as host from './facts/host';
 import { addressingHere, clusterAddresses } from './facts/host-addresses';
 import { networkdLinks, resolverObstacle } from './facts/network-managers';
-import { engineHere, inventoryHere } from './facts/own-xcat';
+import { engineHere, inventoryHere, readOwnTable, siteSettings } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
 import { resolvingFacts } from './facts/resolving';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
 import { flushingFacts, missingKeaDdns, namedVariantsInUse, nfsFacts, roleServiceFacts } from './facts/services';
 import { configuredSettings, requestedSettings, type Settings, virtualAddressesOf } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
-import { readOwnTable, siteSettings } from './facts/site-table';
 import { toolFacts } from './facts/tools';
 import { registeredStarterFacts } from './facts/unit-starters';
 import {

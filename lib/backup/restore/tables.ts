@@ -12,7 +12,7 @@ import { messageOf } from '../../ocf/failure';
 import { links, trialSetting } from '../../setup/steps/activation';
 import { accessAt } from '../../setup/steps/database';
 import { databaseClients } from '../../site/facts/database';
-import { readOwnTable } from '../../site/facts/site-table';
+import { readOwnTable } from '../../site/facts/own-xcat';
 import { stopServices } from '../../site/local-services';
 import { type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { parseTable, xcat } from '../../xcat/client';

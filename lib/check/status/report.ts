@@ -22,7 +22,7 @@ import { retryUnderWay } from '../../services/actions/with-retries';
 import { packagesText } from '../../services/required/required-services';
 import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from '../../site/fact';
 import type { Cluster } from '../../site/facts/cluster';
-import { siteSettings } from '../../site/facts/site-table';
+import { siteSettings } from '../../site/facts/own-xcat';
 import { requireXcatd } from '../../site/facts/xcat';
 import { type Finding, mergeFindings } from '../../site/finding';
 import { unlistedFinding, unlistedNodes } from '../../site/rules/cluster';

@@ -12,7 +12,7 @@ import {
 } from '../../services/dhcp/attributes';
 import { forwardsPackets, readPlacement } from '../../services/dhcp/placement';
 import { addressingHere, pairHere } from '../../site/facts/host-addresses';
-import { readOwnTable } from '../../site/facts/site-table';
+import { readOwnTable } from '../../site/facts/own-xcat';
 import { sampleText } from '../../site/finding';
 import { startXcatd } from '../../site/local-services';
 import {

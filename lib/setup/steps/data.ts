@@ -26,8 +26,7 @@ import { claimant, readOwner, releaseOwnership } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
 import { attachObstacle } from '../../site/facts/local-path';
 import { ownersCommand, parseOwners } from '../../site/facts/node-differences';
-import { inventoryText } from '../../site/facts/own-xcat';
-import { ownSite } from '../../site/facts/site-table';
+import { inventoryText, ownSite } from '../../site/facts/own-xcat';
 import {
   networkServices,
   runningServices,

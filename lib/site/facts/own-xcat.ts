@@ -1,13 +1,16 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { databaseFor } from '../../database/engines';
 import { readLocalFile } from '../../host/files/local-file';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import type { Deadline } from '../../ocf/deadline';
+import { Deadline } from '../../ocf/deadline';
+import { roleStateIn } from '../../role-state/role-state';
+import { readSavedSite } from '../../role-state/saved-site';
 import { cfglocFile, parseCfgloc } from '../../xcat/cfgloc';
-import { readTable, readTableFile } from '../../xcat/client';
+import { type Row, readTable, readTableFile, type SiteTable, siteOf, unknownSite } from '../../xcat/client';
 import { configurationDirectory, type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 
-/** The xCAT that this node has before the set-up: its content and its database engine. */
+// The xCAT that this node has, also before the set-up: its content, its database engine and its tables.
 
 /** What an xCAT contains, so that an administrator recognises it. */
 export interface Inventory {
@@ -63,4 +66,26 @@ export function inventoryText(inventory: Inventory | undefined): string {
 
 export function engineHere(): DatabaseEngine | 'other' {
   return parseCfgloc(readLocalFile(cfglocFile) ?? null).engine;
+}
+
+/** A table of the xCAT on this node, through xcatd or without it. @throws Error where its database is stopped; Failure as readTable. */
+export async function readOwnTable(table: string, deadline: Deadline): Promise<Row[]> {
+  const limit = deadline.within(queryLimitMs);
+  if (unitProcesses(xcatdUnit).length > 0) return readTable(table, limit);
+  const engine = engineHere();
+  if (engine === 'sqlite' || (engine !== 'other' && databaseFor(engine).runningUnits().length > 0))
+    return readTableFile(table, limit);
+  throw new Error("xCAT's database does not run on this node");
+}
+
+/** The settings of this node's xCAT, or its defaults if it does not answer. */
+export function ownSite(): Promise<SiteTable> {
+  return readOwnTable('site', Deadline.in(queryLimitMs)).then(siteOf, () => unknownSite);
+}
+
+/** The settings of the site table: as saved on the shared `directory`, or without one, those of this node's xCAT. @throws as above. */
+export async function siteSettings(directory: string | undefined, deadline: Deadline): Promise<SiteTable> {
+  return directory === undefined
+    ? siteOf(await readOwnTable('site', deadline))
+    : readSavedSite(roleStateIn(directory, deadline));
 }

@@ -12,7 +12,7 @@ import { attempt, Failure } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
 import { isEnabled, type SiteTable } from '../../xcat/client';
-import { readOwnTable } from './site-table';
+import { readOwnTable } from './own-xcat';
 
 /** What queries on the active node show. */
 export interface ResolvingFacts {

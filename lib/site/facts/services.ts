@@ -26,7 +26,7 @@ import { isEnabled, siteOf } from '../../xcat/client';
 import { unitNames } from '../../xcat/distribution';
 import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
-import { readOwnTable } from './site-table';
+import { readOwnTable } from './own-xcat';
 
 /** Undefined if the group is not registered or its services are not known. `directory`: the shared directory, if this node can read it. */
 export async function roleServiceFacts(

@@ -1,13 +1,15 @@
-import { remedy } from '../../cluster/remedy';
+import { guarded, type Remedy, remedy } from '../../cluster/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import type { ResolverObstacle } from '../facts/network-managers';
 import { loopAdvice, type ResolvingFacts } from '../facts/resolving';
 import { type Finding, listText, ok, problem, warning } from '../finding';
 import { type Check, check, requireActive, settingsOrSkip } from '../site';
 import { hostnameProblem } from './agreement';
 
 const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
+const disableNameserver = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;
 
 /** Host names, and how they are resolved. */
 export const nameChecks: readonly Check[] = [
@@ -54,6 +56,13 @@ export const nameChecks: readonly Check[] = [
         )
       : warning(`the host name is ${hostname}, expected ${virtual}`, `hostname ${virtual}; find out who changed it`);
   }),
+  check('names-resolver', 'the virtual address can be the first name server', (facts) => {
+    const { ip, setNameserver } = settingsOrSkip(facts);
+    if (!setNameserver) throw new NotApplicable('set_nameserver is false');
+    if (valueIfKnown(facts.externalDns))
+      return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, disableNameserver);
+    return resolverFinding(ip, valueOrSkip(facts.resolverObstacle)) ?? ok('no other program overwrites it');
+  }),
 ];
 
 function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFacts): Finding | undefined {
@@ -68,5 +77,32 @@ function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFa
   return warning(
     `this host does not get its answers for ${domain} from ${ip}`,
     isGivenToResolved ? restart : 'look for "options rotate" in /etc/resolv.conf',
+  );
+}
+
+/** How to give each program that writes resolv.conf a first name server. */
+const keeperAdvice: Readonly<Record<string, (ip: string) => Remedy>> = {
+  NetworkManager: () =>
+    remedy`replace the link with a file: ${guarded('[ -L /etc/resolv.conf ]', 'cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf', 'it is no link')}`,
+  resolvconf: (ip) =>
+    `add "nameserver ${ip}" to /etc/resolvconf/resolv.conf.d/head (openresolv: name_servers=${ip} in /etc/resolvconf.conf) and run resolvconf -u`,
+  netconfig: (ip) =>
+    `put ${ip} first in NETCONFIG_DNS_STATIC_SERVERS in /etc/sysconfig/network/config and run netconfig update -f`,
+  dhclient: (ip) => `add "prepend domain-name-servers ${ip};" to dhclient.conf`,
+  dhcpcd: (ip) => `add "nameserver ${ip}" to /etc/resolv.conf.head`,
+};
+
+export function resolverFinding(ip: string, obstacle: ResolverObstacle | undefined): Finding | undefined {
+  if (!obstacle) return undefined;
+  if ('override' in obstacle) {
+    return warning(
+      `${obstacle.override} sets rc-manager, so NetworkManager overwrites /etc/resolv.conf while this node is active`,
+      'remove that line, then run nmcli general reload conf',
+    );
+  }
+  const advice = keeperAdvice[obstacle.keeper]?.(ip) ?? `make it list ${ip} first`;
+  return warning(
+    `/etc/resolv.conf is managed by ${obstacle.keeper} and does not begin with nameserver ${ip}, so xcat-vip is degraded on this node`,
+    remedy`${advice}; or ${disableNameserver}`,
   );
 }

@@ -1,13 +1,16 @@
+import { dirname } from 'node:path';
+import { remedy } from '../../cluster/remedy';
 import { placesText } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
+import { shellWord } from '../../host/programs/shell-word';
 import { sshSocket } from '../../services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
-import { type Finding, listText, ok, problem, warning } from '../finding';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../finding';
 import { type Check, check, isActive, requireFinished, settingsOrSkip } from '../site';
 
-/** Checks that only the active node has the virtual address, and that only the cluster adds it. */
+/** Checks that only the active node has the virtual address, that only the cluster adds or removes it, and that ssh to it works. */
 export const networkChecks: readonly Check[] = [
   check('vip-held', 'only the active node has the address, on the right interface', (facts) => {
     const { ip, nic, prefix } = settingsOrSkip(facts);
@@ -39,20 +42,22 @@ export const networkChecks: readonly Check[] = [
     const { ip } = settingsOrSkip(facts);
     return bootAddressFinding(ip, valueOrSkip(facts.persistent)) ?? ok(`no file names ${ip}`);
   }),
-];
-
-export function bootAddressFinding(ip: string, files: readonly string[]): Finding | undefined {
-  if (files.length === 0) return undefined;
-  return problem(
-    `${ip} is in ${files.join(', ')}`,
-    'remove it there: after a reboot both nodes would have the address',
-  );
-}
-
-export const sshCheck: Check = check(
-  'vip-ssh',
-  'ssh to the virtual address gets the same host key on every node',
-  (facts) => {
+  check('vip-kept', 'systemd-networkd does not remove the virtual addresses', (facts) => {
+    settingsOrSkip(facts);
+    const links = valueOrSkip(facts.networkdLinks);
+    if (links.length === 0) throw new NotApplicable('systemd-networkd does not manage their interfaces');
+    const findings = links.map(({ nic, keeps, dropIn, setting }) => {
+      if (keeps) return ok(`${nic} has KeepConfiguration`);
+      if (!isActive(facts)) return ok(`xcat-vip sets KeepConfiguration for ${nic} when it starts`);
+      const command = `mkdir -p ${shellWord(dirname(dropIn))} && printf '[Network]\\n${setting}\\n' > ${shellWord(dropIn)}`;
+      return warning(
+        `${nic} has no KeepConfiguration, so a restart of systemd-networkd would restart the management node`,
+        remedy`the next start of xcat-vip sets it; to set it now: ${{ command }}`,
+      );
+    });
+    return mergeFindings(...findings);
+  }),
+  check('vip-ssh', 'ssh to the virtual address gets the same host key on every node', (facts) => {
     const settings = settingsOrSkip(facts);
     requireFinished(facts);
     const ssh = valueOrSkip(facts.ssh);
@@ -70,8 +75,16 @@ export const sshCheck: Check = check(
     const served = 'addresses' in ssh ? ssh.addresses : [];
     const missing = addresses.filter((ip) => !served.some((other) => sameIp(ip, other)));
     return missing.length > 0 ? warning(ownKeyAt(missing), setUp) : ok(`${sshSocket} serves ${listText(served)}`);
-  },
-);
+  }),
+];
+
+export function bootAddressFinding(ip: string, files: readonly string[]): Finding | undefined {
+  if (files.length === 0) return undefined;
+  return problem(
+    `${ip} is in ${files.join(', ')}`,
+    'remove it there: after a reboot both nodes would have the address',
+  );
+}
 
 /** Why the interface of an address cannot carry it. `link`: the state of that interface. */
 export function interfaceFinding({ ip, nic }: VirtualAddress, link: string | undefined): Finding | undefined {

@@ -55,7 +55,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/xcat/references/running-nodes.ts': ['sed -i --follow-symlinks -E …'],
   },
   "It writes a file that is xcatha's own, or new": {
-    'lib/site/rules/network-managers.ts': ["\\n' > …"],
+    'lib/site/rules/vip.ts': ["\\n' > …"],
     'lib/site/rules/upgrades.ts': ['>> /etc/apt/apt.conf.d/51xcatha'],
     'docs/guide/backup.md': ['>/etc/cron.d/xcatha-backup', 'tar -xf xcat.tar -C /root/old'],
     'docs/guide/quick-start.md': ['>/etc/cron.d/xcatha-backup'],

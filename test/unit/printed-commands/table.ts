@@ -10,7 +10,7 @@ import { ownCopyFinding } from '../../../lib/readiness/comparison/own-copy-findi
 import { accountDifferences } from '../../../lib/site/facts/node-differences';
 import { unlistedFinding } from '../../../lib/site/rules/cluster';
 import { mountProblems, remountAdvice } from '../../../lib/site/rules/mounts';
-import { resolverFinding } from '../../../lib/site/rules/network-managers';
+import { resolverFinding } from '../../../lib/site/rules/names';
 import { nodeFinding } from '../../../lib/site/rules/takeover-obstacles';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../check/drbd-samples';
@@ -267,7 +267,7 @@ export const rows: Readonly<Record<string, Row>> = {
     outdatedBy: { 'a start of the server': writing({ 'mn2/unit-mariadb': 'active\n' }) },
   },
   "replacing NetworkManager's link": {
-    source: { 'lib/site/rules/network-managers.ts': ['cp --remove-destination'] },
+    source: { 'lib/site/rules/names.ts': ['cp --remove-destination'] },
     print: () => linesOf(resolverFinding('10.88.0.100', { keeper: 'NetworkManager' })).slice(0, 2),
     on: 'mn1',
     prepare(hosts) {
