@@ -227,7 +227,7 @@ export async function comparedVersions(
 ): Promise<Versions> {
   const versions = await versionsHere('sqlite', deadline, undefined);
   if (database === 'postgresql' && hasClusters()) return versions;
-  const databaseVersion = await databaseFor(database).version({ ...databaseContext(), deadline }, expected);
+  const databaseVersion = await databaseFor(database).version(databaseContext(deadline), expected);
   return { ...versions, ...(databaseVersion && { databaseVersion }) };
 }
 
@@ -305,7 +305,7 @@ async function databaseLocales(deadline: Deadline): Promise<string[]> {
   const question = `SELECT unnest(ARRAY[datcollate::text, datctype::text]) FROM pg_database WHERE datname = current_database()
     UNION SELECT setting FROM pg_settings WHERE name IN ('lc_messages', 'lc_monetary', 'lc_numeric', 'lc_time')`;
   const connection = parseConnection((await readCfgloc(deadline)) ?? '');
-  const { code, stdout } = await serverKinds.postgresql.query(question, connection, { ...databaseContext(), deadline });
+  const { code, stdout } = await serverKinds.postgresql.query(question, connection, databaseContext(deadline));
   if (code !== 0) throw new Error('the database does not answer');
   return sortedUnique(stdout.split('\n').filter(Boolean));
 }

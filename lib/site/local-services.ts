@@ -128,7 +128,7 @@ export async function stopXcatd(): Promise<void> {
   await stopUnit(xcatdUnit, Deadline.in(xcatdLimitMs), gracefulStopMs);
 }
 
-/** The context in which the set-up starts or stops a database. */
-export function databaseContext(): DatabaseContext {
-  return { deadline: Deadline.in(databaseLimitMs), log: noLog, statementTimeoutMs: 5000, keepsBoot: true };
+/** The context in which a command starts, stops or queries a database. */
+export function databaseContext(deadline = Deadline.in(databaseLimitMs)): DatabaseContext {
+  return { deadline, log: noLog, statementTimeoutMs: 5000, keepsBoot: true };
 }

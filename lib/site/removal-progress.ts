@@ -19,21 +19,16 @@ export interface CopyProgress {
    */
   readonly claim?: string;
   /** The services that were configured for the management node; undefined where there was none. */
-  readonly services?: readonly ServiceName[];
+  readonly services?: readonly ServiceName[] | undefined;
   /** The site's own units that ran with it. */
-  readonly units?: readonly string[];
+  readonly units?: readonly string[] | undefined;
 }
 
 /** What of a data set has been copied back, as long as `claim` is still the one on the shared directory. */
 export function readCopyProgress(set: string, claim: string | undefined): CopyProgress {
   const known = savedProgress(set);
   if (known?.claim !== undefined && known.claim === claim) return known;
-  return {
-    set,
-    paths: [],
-    ...(known?.services && { services: known.services }),
-    ...(known?.units && { units: known.units }),
-  };
+  return { set, paths: [], services: known?.services, units: known?.units };
 }
 
 /** Writes it durably, and returns it. Throws system errors. */

@@ -1,5 +1,6 @@
 import { groupId, locationPrefix } from '../cluster/configuration/model';
 import { inspectDevices } from '../cluster/fencing/traits';
+import { registeredUnits } from '../cluster/state/followers';
 import { stoppedOnPurpose } from '../cluster/state/group';
 import { operations } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/situation';
@@ -52,7 +53,7 @@ import { flushingFacts, missingKeaDdns, namedVariantsInUse, nfsFacts, roleServic
 import { configuredSettings, requestedSettings, type Settings, virtualAddressesOf } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { toolFacts } from './facts/tools';
-import { registeredStarterFacts } from './facts/unit-starters';
+import { starterFacts } from './facts/unit-starters';
 import {
   filesNamingHosts,
   hostCredentials,
@@ -208,7 +209,10 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     externalDns: ofData(
       async (_, directory) => directory !== undefined && valueOrSkip(await siteTable()).externalDns === true,
     ),
-    starters: fact(async () => registeredStarterFacts(await engine(), await knownCib(), deadline)),
+    starters: fact(async () => {
+      const cib = await knownCib();
+      return starterFacts(await engine(), cib ? registeredUnits(cib) : [], deadline);
+    }),
     services: fact(host.serviceFacts),
     roleServices: ofXcat(async (_, directory) => roleServiceFacts(await knownCluster(), directory, deadline)),
     flushing: fact(flushingFacts),
@@ -233,7 +237,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     ),
     mariadbUpgrade: ofData(async (database) =>
       database === 'mariadb' && (await isActiveHere())
-        ? pendingUpgrade(serverPathsOf(database).data, { ...databaseContext(), deadline })
+        ? pendingUpgrade(serverPathsOf(database).data, databaseContext(deadline))
         : undefined,
     ),
     databaseFilesOutside: ofData(async (_, directory) =>
@@ -432,8 +436,10 @@ export function settingsOrSkip({ settings }: { readonly settings: Settings | und
 const notActive = 'this node is not the management node';
 const storageSilent = 'the shared directory does not answer, see storage-answers';
 
+type StorageView = Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>;
+
 /** Returns the facts of the shared directory. Skips the check if it is mounted on the other node only, or does not answer. */
-export function storageOrSkip(facts: Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>): StorageFacts {
+export function storageOrSkip(facts: StorageView): StorageFacts {
   settingsOrSkip(facts);
   const storage = valueIfKnown(facts.storage);
   if (!storage) throw new NotApplicable(storageSilent);
@@ -442,12 +448,7 @@ export function storageOrSkip(facts: Pick<Facts, 'settings' | 'storage' | 'clust
 }
 
 /** Whether this node cannot see the shared directory because Pacemaker mounts it on the active node only. */
-export function isMountedElsewhere({
-  settings,
-  storage,
-  cluster,
-  role,
-}: Pick<Facts, 'settings' | 'storage' | 'cluster' | 'role'>): boolean {
+export function isMountedElsewhere({ settings, storage, cluster, role }: StorageView): boolean {
   const cib = valueIfKnown(cluster)?.cib;
   if (!cib || !settings || role === 'active' || valueIfKnown(storage)?.manifest) return false;
   return orderOf(cib, groupId) !== undefined || filesystemResources(cib, settings.directory).length > 0;

@@ -8,17 +8,13 @@ import { addressesOf } from '../../host/names/resolver';
 import type { Deadline } from '../../ocf/deadline';
 import type { ReasonId } from '../../ocf/exit-reasons';
 import { messageOf } from '../../ocf/failure';
-import { noLog } from '../../ocf/log';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { parseCfgloc, parseConnection } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
+import { databaseContext } from '../local-services';
 import type { Settings } from './settings';
 import { cfglocText } from './xcat';
-
-function contextOf(deadline: Deadline) {
-  return { deadline, log: noLog, statementTimeoutMs: 5000 };
-}
 
 /** The result of a test query to xCAT's database from this node. */
 interface DatabaseAnswer {
@@ -39,7 +35,7 @@ export async function databaseAnswer(
   directory: string | undefined,
   deadline: Deadline,
 ): Promise<DatabaseAnswer> {
-  const context = contextOf(deadline);
+  const context = databaseContext(deadline);
   if (engine === 'sqlite') {
     const problem = await databaseFor(engine).checkDeeply(context).catch(messageOf);
     return { problem: typeof problem === 'string' ? problem : problem?.message, risks: [] };
@@ -57,7 +53,7 @@ export async function databaseAnswer(
  * The clients of xCAT's database that have no access to its server, which runs on this node; none with SQLite.
  * @throws Failure `db-provision`.
  */
-export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline): Promise<DatabaseClient[]> {
+export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline) {
   const provision = provisionFor(engine);
   if (provision === undefined) return [];
   const clients = await databaseClients(deadline);
@@ -74,8 +70,9 @@ export async function databaseMisfit(
 ): Promise<string | undefined> {
   if (engine === 'sqlite') return undefined;
   const kind = serverKinds[engine];
+  const context = databaseContext(deadline);
   for (const server of await kind.dataBelow(directory, deadline)) {
-    const problem = await kind.requireFittingVersion(server, contextOf(deadline)).then(() => undefined, messageOf);
+    const problem = await kind.requireFittingVersion(server, context).then(() => undefined, messageOf);
     if (problem !== undefined) return problem;
   }
   return undefined;
@@ -97,19 +94,11 @@ export async function databaseFilesOutside(
   return filesOutside({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
 }
 
-/** A host that connects to xCAT's database over the network, from any of its addresses. */
-export interface DatabaseClient {
-  readonly name: string;
-  /** `node`: a cluster node. `service`: an xCAT service node. */
-  readonly kind: 'node' | 'service';
-  readonly addresses: readonly string[];
-}
-
 /**
- * The hosts that need access to xCAT's database. Cluster nodes connect from their own address, even as the management node: the
- * kernel does not send from the virtual one. Service nodes are known while xcatd answers.
+ * The hosts that need access to xCAT's database, from any of their addresses. A cluster `node` connects from its own address, even as the
+ * management node: the kernel does not send from the virtual one. `service` nodes are known while xcatd answers.
  */
-export async function databaseClients(deadline: Deadline): Promise<DatabaseClient[]> {
+export async function databaseClients(deadline: Deadline) {
   const nodes = corosyncNodes().map(({ name, address }) => ({
     name: name ?? address ?? '',
     kind: 'node' as const,

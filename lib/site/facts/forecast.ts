@@ -6,6 +6,7 @@ import { essentialIds } from '../../cluster/state/probes';
 import { isStarted, type ResourceStatus } from '../../cluster/state/situation';
 import { readLocalFile } from '../../host/files/local-file';
 import type { Deadline } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
 import { allNodes, findConstraint, findResource, isDisabled, type XmlElement } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
 import type { KnownTraits } from '../../pacemaker/fencing/devices';
@@ -53,10 +54,10 @@ export async function forecastLoss(
   const node = cluster.situation.activeNode;
   if (node === undefined) return undefined;
   const [outcomeOn, votes] = await Promise.all([
-    outcomesWithout(cluster, node, { scenario: { failedNode: node } }, deadline),
+    outcomesWithout(cluster, node, { failedNode: node }, deadline),
     queryVotes(deadline),
   ]);
-  const corosync = valueIfKnown(await fact(() => readLocalFile(corosyncConf))()) ?? '';
+  const corosync = attempt(() => readLocalFile(corosyncConf)) ?? '';
   return { outcomeOn, loss: { node, votes, corosync, traits: valueIfKnown(await traits) ?? {} } };
 }
 
@@ -67,7 +68,8 @@ export type Move = ({ readonly from: string } | { readonly to: readonly string[]
 export async function forecastMove(cluster: Cluster, move: Move, deadline: Deadline): Promise<Forecast> {
   const removed = moveConstraints(cluster.cib).flatMap(({ id }) => findConstraint(cluster.cib, id) ?? []);
   const trial = (node: string, score: string): Trial => ({
-    scenario: { removed, added: [{ rsc: groupId, node, score }] },
+    removed,
+    added: [{ rsc: groupId, node, score }],
     isCleared: !move.isHeld,
   });
   if ('from' in move)
@@ -77,8 +79,7 @@ export async function forecastMove(cluster: Cluster, move: Move, deadline: Deadl
   };
 }
 
-interface Trial {
-  readonly scenario: Scenario;
+interface Trial extends Scenario {
   /** The scenario's constraints are cleared when the cluster has settled, and it settles again. */
   readonly isCleared?: boolean;
 }
@@ -103,18 +104,14 @@ function outcomesWithout(cluster: Cluster, former: string, trial: Trial, deadlin
   const candidates = others.filter((node) => !notSetUpFinding(cib, node));
   return outcomesOn(cluster, others, async (node) => {
     const rest = allNodes(cib).filter((other) => other !== former && other !== node);
-    const added = [...(trial.scenario.added ?? []), ...rest.map((other) => ban(other))];
-    const alone = await outcome(cluster, node, { ...trial, scenario: { ...trial.scenario, added } }, deadline);
+    const bans = rest.map((other) => ({ rsc: groupId, node: other, score: '-INFINITY' }));
+    const alone = await outcome(cluster, node, { ...trial, added: [...(trial.added ?? []), ...bans] }, deadline);
     if (alone.missing.length > 0 || candidates.length < 2) return alone;
     // The scheduler may prefer another node, on which not everything starts.
-    const { resources } = await simulate(cib, trial.scenario, deadline);
+    const { resources } = await simulate(cib, trial, deadline);
     const isComplete = others.some((other) => missingOn(cluster, other, resources).length === 0);
     return isComplete ? alone : { missing: missingOn(cluster, node, resources), causes: [], resources };
   });
-}
-
-function ban(node: string) {
-  return { rsc: groupId, node, score: '-INFINITY' };
 }
 
 async function outcome(cluster: Cluster, node: string, trial: Trial, deadline: Deadline): Promise<SimulationResult> {
@@ -134,7 +131,7 @@ async function outcome(cluster: Cluster, node: string, trial: Trial, deadline: D
 async function play(
   cluster: Cluster,
   node: string,
-  { scenario, isCleared }: Trial,
+  { isCleared, ...scenario }: Trial,
   without: readonly XmlElement[],
   deadline: Deadline,
 ): Promise<Omit<SimulationResult, 'causes'>> {

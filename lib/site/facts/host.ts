@@ -85,23 +85,16 @@ export async function timeFacts(deadline: Deadline) {
 
 const ownDirectory = '/var/lib/xcatha';
 
-export interface LocalRoom {
-  readonly path: string;
-  readonly freeBytes: number;
-  /** Undefined where the file system has no fixed number. */
-  readonly freeInodes?: number | undefined;
-  readonly isReadOnly?: boolean;
-}
-
 /** The free space in the local directories that a management node writes to. @throws Failure as runOk. */
 export function localRoom(deadline: Deadline) {
   const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log', '/etc'];
   return Promise.all(
-    places.map(async (path): Promise<LocalRoom> => {
+    places.map(async (path) => {
       const { bytes, inodes } = await freeSpace(path, deadline);
       return {
         path,
         freeBytes: bytes,
+        /** Undefined where the file system has no fixed number. */
         freeInodes: inodes,
         isReadOnly: !attempt(() => accessSync(path, constants.W_OK) ?? true, 'EROFS'),
       };

@@ -6,6 +6,7 @@ import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ip-address';
 import { readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import type { AttachMode, Attachment } from '../../host/storage/attachment';
+import { attempt } from '../../ocf/failure';
 import { parseBoolean, wordsOf } from '../../ocf/parameters';
 import { knownName } from '../../ocf/secrets';
 import type { Cib } from '../../pacemaker/cib';
@@ -39,12 +40,11 @@ export function virtualAddressesOf(settings: Settings): readonly [VirtualAddress
 export function configuredSettings(cib: Cib | undefined): Settings | undefined {
   const registered = cib && registeredParameters(cib);
   if (registered) return { ...settingsOf(registered), extraVips: registeredExtraVips(cib) };
-  try {
+  // An unreadable journal is reported by the check setup-finished.
+  return attempt(() => {
     const options = Journal.read()?.options;
     return options && requestedSettings(options);
-  } catch {
-    return undefined; // an unreadable journal is reported by the check setup-finished
-  }
+  });
 }
 
 export function requestedSettings(request: SetupOptions): Settings {

@@ -1,8 +1,6 @@
-import { registeredUnits } from '../../cluster/state/followers';
 import { databaseFor } from '../../database/engines';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
 import type { Deadline } from '../../ocf/deadline';
-import type { Cib } from '../../pacemaker/cib';
 import { unitsOf } from '../../services/catalogue';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { bootUnits } from '../local-services';
@@ -27,13 +25,4 @@ export async function starterFacts(
   const managed = [...all].filter((unit) => !unitsOf('nfs').includes(unit));
   const local = await readLocalUnits([...managed, ...site], deadline);
   return { managed: startersOf(local, managed, site), site: startersOf(local, site) };
-}
-
-/** Like starterFacts, for the units that were registered with --unit. */
-export function registeredStarterFacts(
-  database: DatabaseEngine,
-  cib: Cib | undefined,
-  deadline: Deadline,
-): Promise<StarterFacts> {
-  return starterFacts(database, cib ? registeredUnits(cib) : [], deadline);
 }

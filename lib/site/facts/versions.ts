@@ -23,10 +23,7 @@ export async function versionsHere(
   if (version === undefined) {
     throw new Error('lsxcatd -v reports no xCAT version: check that xCAT works on this node');
   }
-  const databaseVersion = await databaseFor(database).version(
-    { ...databaseContext(), deadline },
-    records[0]?.databaseVersion,
-  );
+  const databaseVersion = await databaseFor(database).version(databaseContext(deadline), records[0]?.databaseVersion);
   return {
     xcatVersion: version,
     distribution: distributionName(),

@@ -40,9 +40,7 @@ export const nodeChecks: readonly Check[] = [
       return mergeFindings(ok(`${ip} ${hostname ?? ''}`), ...findings);
     },
   ),
-  check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', (facts) =>
-    versionFinding(facts),
-  ),
+  check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', versionFinding),
   check('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", (facts) => {
     const { ip, nic } = settingsOrSkip(facts);
     const held = valueOrSkip(facts.addresses).filter((address) => address.ip !== ip);

@@ -16,15 +16,7 @@ import { type Finding, listText, mergeFindings, problem } from '../finding';
 
 export const drbdGuide = 'docs/guide/drbd.md';
 
-/** A node's copy, as this node sees it. */
-export interface DrbdCopy {
-  readonly node: string;
-  /** Undefined where it cannot be seen from here. */
-  readonly role: string | undefined;
-  readonly disk: string | undefined;
-  /** The id of the constraint by which DRBD has fenced it. */
-  readonly fencedBy: string | undefined;
-}
+type DrbdCopy = ReturnType<typeof copyOn>;
 
 /** A resource as `status` and `check` show it. */
 export function replicationReport(cluster: Cluster, replication: Replication) {
@@ -235,7 +227,11 @@ function linkTo(cluster: Cluster, { state }: Replication, node: string): DrbdPee
   return named ?? (peers.length === 1 ? peers[0] : undefined);
 }
 
-function copyOn(cluster: Cluster, replication: Replication, node: string): DrbdCopy {
+/**
+ * A node's copy, as this node sees it. `role` and `disk` are undefined where it cannot be seen from here. `fencedBy`: the id of the
+ * constraint by which DRBD has fenced it.
+ */
+function copyOn(cluster: Cluster, replication: Replication, node: string) {
   const link = linkTo(cluster, replication, node);
   const view =
     node === cluster.node ? valueIfKnown(replication.state) : link?.connection === 'Connected' ? link : undefined;
