@@ -160,12 +160,11 @@ function followLinks(mounts: readonly Mount[], path: string, depth = 0): { path:
   const names = path.split('/').filter(Boolean);
   for (const index of names.keys()) {
     const place = `/${names.slice(0, index + 1).join('/')}`;
-    const mount = mountOf(mounts, place);
-    if (mount?.mountPoint !== '/') return { path, mount };
+    if (mountOf(mounts, place)?.mountPoint !== '/') break;
     const target = linkTarget(place);
     if (target === undefined || depth > 8) continue;
     const behind = join(resolve(dirname(place), target), ...names.slice(index + 1));
     return followLinks(mounts, behind, depth + 1);
   }
-  return { path, mount: mountOf(mounts, '/') };
+  return { path, mount: mountOf(mounts, path) };
 }
