@@ -143,7 +143,7 @@ function serviceLines({ state, services, members, activeNode, thisNode }: Status
   const down = (problem: string) =>
     isChanging
       ? coloured(terminal, 'yellow', 'not up: the group is starting or stopping')
-      : coloured(terminal, 'red', problem);
+      : coloured(terminal, 'red', problem.replace(/; end it: .*/, '; see "degraded"'));
   return services.flatMap(({ name, units, problem, notice }) => {
     const how = problem === undefined ? coloured(terminal, 'green', 'runs') : down(problem);
     const line = `${name.padEnd(16)} ${how} (${units.join(', ')})`;

@@ -55,7 +55,7 @@ async function wrongPassword(t: Test, agents: AgentNode, server: ServerUnderTest
   await agents.node.writeFile('/etc/xcat/cfgloc', wrong, 0o600);
   const degraded = await monitor(agents, server, 10);
   fault(t, degraded, { ...situation, action: 'monitor 10', code: 190, id: 'db-access' });
-  t.notMatch(degraded.reason, /\.secret\.|connection to server/, 'the reason omits internal details');
+  t.notMatch(degraded.reason, /\/secret\b|connection to server/, 'the reason omits internal details');
   fault(t, await monitor(agents, server), { ...situation, action: 'monitor', code: 0 });
   await agents.node.writeFile('/etc/xcat/cfgloc', cfgloc, 0o600);
   succeeds(t, await monitor(agents, server, 10), 'the right one again');

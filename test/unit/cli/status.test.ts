@@ -241,6 +241,8 @@ test('an interrupted removal is reported with the command that resumes it', asyn
 test('the command that ends a lock stands alone on its line', async (t) => {
   const degraded = ["xcat-db on mn1: [db-locked] idle session of root holds a lock; end it: mariadb -e 'KILL 7'"];
   t.match(describeStatus({ ...(await report({})), degraded }, plain, now), /end it:\n +mariadb -e 'KILL 7'\n/);
+  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'psql holds a lock; end it: kill 7' }] };
+  t.match(describeStatus(await report({ services }), plain, now), /holds a lock; see "degraded" \(xcatd\)/);
 });
 
 test('a degraded result that a monitor has published in a node attribute counts where the resource runs', async (t) => {

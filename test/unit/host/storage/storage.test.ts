@@ -174,7 +174,12 @@ test("a path's file system is found through symbolic links, without accessing th
   symlinkSync('loop', join(directory, 'loop'));
   const rest = { id: '1', root: '/', type: 'any', source: 'any' };
   const mount = (mountPoint: string, device: string) => ({ ...rest, mountPoint, device });
-  const mounts = [mount('/', '8:1'), mount('/shared', '0:42'), mount(join(directory, 'local'), '0:43'), mount('/shared/disk', '7:0')];
+  const mounts = [
+    mount('/', '8:1'),
+    mount('/shared', '0:42'),
+    mount(join(directory, 'local'), '0:43'),
+    mount('/shared/disk', '7:0'),
+  ];
   const device = (path: string) => mountBehindLinks(mounts, path)?.device;
   t.equal(device('/shared/xcat/nowhere'), '0:42');
   t.equal(device('/shared/disk/xcat'), '7:0', 'a file system that is mounted in another one');
