@@ -171,9 +171,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
  * have it.
  */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
-  const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
-  const { endHold } = await import('../lib/vip/drop-refusals.js');
-  const { releaseUdpReplies } = await import('../lib/vip/udp-replies.js');
+  const { restoreNames, resetConnections, takeDownAddress, removeRules } = await import('../lib/vip/stop.js');
   const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.
@@ -191,7 +189,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   if (values.cut_connections) await resetConnections(ip, early);
   await takeDownAddress(ip, context);
   await releaseNfsClients([ip], context);
-  await Promise.all([endHold(ip, context), releaseUdpReplies(ip, context)]);
+  await removeRules(ip, context);
   vipState.forget(context.instance);
 }
 

@@ -1,7 +1,6 @@
 import { familyOf, hexDigits } from '../host/network/ip-address';
-import { removeTable, replaceTable } from '../host/network/nftables';
+import { replaceTable } from '../host/network/nftables';
 import type { ActionContext } from '../ocf/agent';
-import type { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import type { VipState } from './state';
 
@@ -9,22 +8,8 @@ import type { VipState } from './state';
 // A failure here is only logged; clients are then refused.
 
 /** For the next hold_time, makes clients of these addresses wait instead of being refused when a service does not listen. */
-export async function holdClients(states: readonly VipState[], { deadline, log }: ActionContext): Promise<void> {
-  await Promise.all(
-    states.map(async ({ address: { ip }, holdMs }) => {
-      if (!holdMs) return;
-      await suppressRefusals(ip, holdMs, deadline).catch((error: unknown) =>
-        log.warning(`clients of ${ip} may be refused during the takeover: ${messageOf(error)}`),
-      );
-    }),
-  );
-}
-
-/** Removes the rules of holdClients, if there are any. */
-export async function endHold(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  await removeTable(tableOf(ip), deadline).catch((error: unknown) =>
-    log.warning(`the nftables table for ${ip} was not removed; it blocks nothing: ${messageOf(error)}`),
-  );
+export async function holdClients(states: readonly VipState[], context: ActionContext): Promise<void> {
+  await Promise.all(states.map((state) => suppressRefusals(state, context)));
 }
 
 // The kernel refuses a client whose service does not listen yet, and boot loaders take a refusal as final. Where the refusal is
@@ -37,22 +22,25 @@ export async function endHold(ip: string, { deadline, log }: ActionContext): Pro
  */
 export const firstDynamicPort = 32_768;
 
-/** Drops the refusals that `ip` sends to other hosts, for `ms` from now. Does nothing without nft. @throws Failure as runOk. */
-function suppressRefusals(ip: string, ms: number, deadline: Deadline): Promise<void> {
+/** Drops the refusals that the address sends to other hosts, for `holdMs` from now. Does nothing without nft. */
+async function suppressRefusals({ address: { ip }, holdMs }: VipState, { deadline, log }: ActionContext) {
+  if (!holdMs) return;
   const [header, type, icmp] = familyOf(ip) === 6 ? ['ip6', 'ipv6_addr', 'icmpv6'] : ['ip', 'ipv4_addr', 'icmp'];
   const fromAddress = `oifname != "lo" ${header} saddr @address`;
   // A reset that answers a SYN has the sequence number 0; those that end a connection still pass.
   const body = `
-    set address { type ${type}; flags timeout; elements = { ${ip} timeout ${Math.ceil(ms / 1000)}s }; }
+    set address { type ${type}; flags timeout; elements = { ${ip} timeout ${Math.ceil(holdMs / 1000)}s }; }
     chain output {
       type filter hook output priority 0; policy accept;
       ${fromAddress} tcp sport < ${firstDynamicPort} tcp flags & (rst | ack) == rst | ack tcp sequence 0 drop
       ${fromAddress} ${icmp} type destination-unreachable ${icmp} code port-unreachable drop
     }
   `;
-  return replaceTable(tableOf(ip), body, deadline);
+  await replaceTable(refusalsTable(ip), body, deadline).catch((error: unknown) =>
+    log.warning(`clients of ${ip} may be refused during the takeover: ${messageOf(error)}`),
+  );
 }
 
-function tableOf(ip: string): string {
+export function refusalsTable(ip: string): string {
   return `${familyOf(ip) === 6 ? 'ip6' : 'ip'} xcatha_${hexDigits(ip)}`;
 }

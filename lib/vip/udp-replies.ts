@@ -1,5 +1,5 @@
 import { familyOf, hexDigits } from '../host/network/ip-address';
-import { removeTable, replaceTable } from '../host/network/nftables';
+import { replaceTable } from '../host/network/nftables';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
 import { firstDynamicPort } from './drop-refusals';
@@ -33,20 +33,13 @@ export async function correctUdpReplies(ip: string, { deadline, log }: ActionCon
     }
   `;
   // A client may ask another address next, from the same port. Before Linux 5.4 a rule cannot delete its entry, which then only expires.
-  await replaceTable(tableOf(ip), body(`${header} daddr != ${ip} ${request} delete ${client}`), deadline)
-    .catch(() => replaceTable(tableOf(ip), body(''), deadline))
+  await replaceTable(repliesTable(ip), body(`${header} daddr != ${ip} ${request} delete ${client}`), deadline)
+    .catch(() => replaceTable(repliesTable(ip), body(''), deadline))
     .catch((error: unknown) =>
       log.warning(`UDP requests to ${ip} may be answered from another address: ${messageOf(error)}`),
     );
 }
 
-/** Removes the rules of correctUdpReplies, if there are any. A failure is only logged. */
-export async function releaseUdpReplies(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  await removeTable(tableOf(ip), deadline).catch((error: unknown) =>
-    log.warning(`the nftables table ${tableOf(ip)} was not removed; it blocks nothing: ${messageOf(error)}`),
-  );
-}
-
-function tableOf(ip: string): string {
+export function repliesTable(ip: string): string {
   return `${familyOf(ip) === 6 ? 'ip6' : 'ip'} xcatha_udp_${hexDigits(ip)}`;
 }
