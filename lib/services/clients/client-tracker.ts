@@ -38,14 +38,13 @@ type LogLine = (line: string) => void;
 export async function trackClients(stop: AbortSignal, say: LogLine): Promise<void> {
   const directory = attachedSet()?.directory;
   if (directory === undefined) return;
-  const list = new ConnectionList(directory, say);
-  let inherited = await list.read();
+  let inherited = await readConnections(directory, say);
   const reset = resetConnections(inherited, stop, say).then(() => {
     if (!stop.aborted) inherited = [];
   });
   // Inherited connections stay listed until they are reset, in case the management node moves again at once.
   const others = [trackRequests(stop), trackDiskHolders(directory, stop), trackNfs(stop, say)];
-  await Promise.all([reset, trackConnections(list, () => inherited, stop), ...others]);
+  await Promise.all([reset, trackConnections(directory, () => inherited, stop, say), ...others]);
 }
 
 async function resetConnections(connections: readonly TcpConnection[], stop: AbortSignal, say: LogLine): Promise<void> {
@@ -64,10 +63,13 @@ async function resetConnections(connections: readonly TcpConnection[], stop: Abo
 }
 
 async function trackConnections(
-  list: ConnectionList,
+  directory: string,
   inherited: () => TcpConnection[],
   stop: AbortSignal,
+  say: LogLine,
 ): Promise<void> {
+  const isSaved = saveReporter('open connections', say);
+  let saved: string | undefined;
   let seen = '';
   for (let isLast = false; ; ) {
     const now = `${acceptedCount()} ${inherited().length}`;
@@ -76,7 +78,9 @@ async function trackConnections(
       const began = performance.now();
       const connections = [...new Set([...inherited(), ...openConnections()])];
       scanMs = performance.now() - began;
-      if (await list.save(connections)) seen = now;
+      const text = [...connections, '', ''].join('\n');
+      if (text !== saved && (await isSaved(writeConnections(directory, text)))) saved = text;
+      if (text === saved) seen = now;
     }
     if (isLast) return;
     // With many thousands of connections, limit scanning to a tenth of the time.
@@ -111,16 +115,26 @@ export async function trackDiskHolders(directory: string, stop: AbortSignal): Pr
 
 async function trackNfs(stop: AbortSignal, say: LogLine): Promise<void> {
   const saveChanges = nfsChangeSaver();
-  let isFailing = false;
+  const isSaved = saveReporter('NFS exports and clients', say);
+  let pauseMs: number;
   do {
+    pauseMs = (await isSaved(saveChanges())) ? nfsEveryMs : 10 * nfsEveryMs;
+  } while (await pause(pauseMs, stop));
+}
+
+/** Returns a function that waits for a save, and returns whether it succeeded. It logs only the first of a series of failures. */
+function saveReporter(what: string, say: LogLine): (save: Promise<void>) => Promise<boolean> {
+  let isFailing = false;
+  return async (save) => {
     try {
-      await saveChanges();
+      await save;
       isFailing = false;
     } catch (error) {
-      if (!isFailing) say(`NFS exports and clients are not saved for the next active node: ${messageOf(error)}`);
+      if (!isFailing) say(`${what} are not saved for the next active node: ${messageOf(error)}`);
       isFailing = true;
     }
-  } while (await pause(isFailing ? 10 * nfsEveryMs : nfsEveryMs, stop));
+    return !isFailing;
+  };
 }
 
 /** Returns false if it was ended by `stop`. */
@@ -129,43 +143,20 @@ function pause(ms: number, stop: AbortSignal): Promise<boolean> {
 }
 
 /** The file with a connection on each line. It is overwritten in place, which is cheap, so an empty line marks its end. */
-class ConnectionList {
-  private readonly path: string;
-  private saved: string | undefined;
-  private isFailing = false;
+function connectionsFile(directory: string): string {
+  return join(roleStateDirectory(directory), 'connections');
+}
 
-  constructor(
-    private readonly directory: string,
-    private readonly say: LogLine,
-  ) {
-    this.path = join(roleStateDirectory(directory), 'connections');
-  }
+async function readConnections(directory: string, say: LogLine): Promise<TcpConnection[]> {
+  const text = await sharedStorage(directory, Deadline.in(storageLimitMs))
+    .read(connectionsFile(directory))
+    .catch((error: unknown) => say(`the connections of the previous active node are unknown: ${messageOf(error)}`));
+  const lines = `${text ?? ''}\n`.split('\n');
+  return lines.slice(0, lines.indexOf(''));
+}
 
-  async read(): Promise<TcpConnection[]> {
-    const text = await sharedStorage(this.directory, Deadline.in(storageLimitMs))
-      .read(this.path)
-      .catch((error: unknown) =>
-        this.say(`the connections of the previous active node are unknown: ${messageOf(error)}`),
-      );
-    const lines = `${text ?? ''}\n`.split('\n');
-    return lines.slice(0, lines.indexOf(''));
-  }
-
-  /** Returns whether the list is on the disk. */
-  async save(connections: readonly TcpConnection[]): Promise<boolean> {
-    const { directory, path } = this;
-    const text = [...connections, '', ''].join('\n');
-    if (text === this.saved) return true;
-    const deadline = Deadline.in(storageLimitMs);
-    try {
-      const found = await sharedStorage(directory, deadline).overwrite(path, text, { sync: true });
-      if (!found) await sharedStorage(directory, deadline).write(path, text);
-      this.saved = text;
-      this.isFailing = false;
-    } catch (error) {
-      if (!this.isFailing) this.say(`open connections are not saved for the next active node: ${messageOf(error)}`);
-      this.isFailing = true;
-    }
-    return !this.isFailing;
-  }
+async function writeConnections(directory: string, text: string): Promise<void> {
+  const storage = sharedStorage(directory, Deadline.in(storageLimitMs));
+  const found = await storage.overwrite(connectionsFile(directory), text, { sync: true });
+  if (!found) await storage.write(connectionsFile(directory), text);
 }
