@@ -99,7 +99,6 @@ async function chownData({ kind, server, deadline, log }: ServerContext): Promis
   const { engine, account } = kind;
   const { data } = server;
   const { users, groups } = localAccounts();
-  const [user, group] = [users[account], groups[account]];
   const { shared } = serverPathsOf(engine);
   const top = shared.find((path) => data.startsWith(`${path}/`)) ?? data;
   // The trailing slash makes a symbolic link resolve to its target.
@@ -107,17 +106,13 @@ async function chownData({ kind, server, deadline, log }: ServerContext): Promis
   const look = ['/usr/bin/stat', '--format=%u %g', '--', `${data}/`, ...trees];
   const seen = await sharedStorage(data, deadline).run(look);
   const owners = seen.stdout.split('\n').map((line) => line.split(' ').map(Number));
-  // Files that belong to root are meant to, so id 0 is ignored.
-  const former = (at: 0 | 1, own: number | undefined) =>
-    own === undefined ? undefined : owners.map((numbers) => numbers[at]).find((number) => number && number !== own);
-  const changes = [
-    { from: former(0, user), words: (from: number) => [`--from=${from}`, `${user}`] },
-    { from: former(1, group), words: (from: number) => [`--from=:${from}`, `:${group}`] },
-  ];
-  for (const { from, words } of changes) {
-    if (from === undefined) continue;
+  for (const [column, own] of [users[account], groups[account]].entries()) {
+    // Files that belong to root are meant to, so id 0 is ignored.
+    const from = owners.map((numbers) => numbers[column]).find((id) => id && id !== own);
+    if (own === undefined || from === undefined) continue;
     log.info(`the data is owned by id ${from}, which is not ${account} on this node: changing its owner`);
-    const command = ['/bin/chown', '--recursive', '--no-dereference', ...words(from), '--', ...trees];
+    const ids = column === 0 ? [`--from=${from}`, `${own}`] : [`--from=:${from}`, `:${own}`];
+    const command = ['/bin/chown', '--recursive', '--no-dereference', ...ids, '--', ...trees];
     const { code, stderr } = await sharedStorage(data, deadline, deadline.remaining()).run(command);
     if (code === 0) continue;
     throw new Failure(
@@ -229,9 +224,12 @@ async function monitor(
   let facts = await observe(connection, context);
   // After a repair the server is still down for that mistake, and nothing else would start it.
   if (facts.problem?.id === 'db-down') facts = { ...facts, mistake: facts.mistake ?? server.mistake };
-  if (connection && facts.mistake && !(await isUnmanaged(resource, deadline))) {
-    const tried = await tryStart({ ...context, deadline: deadline.within(deadline.remaining() / 2) });
-    facts = await observe(connection, context, tried);
+  if (connection && facts.mistake) {
+    const { isUnmanaged } = await import('../pacemaker/fencing/node-state.js');
+    if (!(await isUnmanaged(resource, deadline))) {
+      const tried = await tryStart({ ...context, deadline: deadline.within(deadline.remaining() / 2) });
+      facts = await observe(connection, context, tried);
+    }
   }
   if (facts.mistake !== server.mistake) attempt(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
   if (connection && !facts.problem) facts = { ...facts, mistake: await pendingMistake(connection, context) };
@@ -241,12 +239,6 @@ async function monitor(
   const diagnosis = decide({ ...facts, standstill, load: facts.problem && measuredLoad() });
   if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
   return diagnosis;
-}
-
-/** An administrator may be working on the files of an unmanaged server. */
-async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
-  const { stateIfKnown } = await import('../pacemaker/fencing/node-state.js');
-  return (await stateIfKnown(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
 }
 
 /** What the server that the cluster has started on this node would reject at its next start. */

@@ -1,6 +1,6 @@
 import { commandLine, hasThreadIn, isSuspended, withoutChildren, workDone } from '../host/programs/processes';
 import { run } from '../host/programs/run';
-import { lastRunText, unitError } from '../host/programs/unit-log';
+import { lastRunText, recentLogMs, unitError } from '../host/programs/unit-log';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { raceTimeout } from '../ocf/deadline';
 import type { Problem } from '../ocf/failure';
@@ -26,9 +26,6 @@ export interface StartAttempt {
   /** Why systemd reported it as failed, if it did. */
   readonly error?: string | undefined;
 }
-
-/** Older log entries do not explain why a server has just ended, ms. */
-const recentLogMs = 120_000;
 
 /** Looks at a server. Without a `connection` it sends no query, and runs no program unless the server is down. */
 export async function observe(

@@ -16,6 +16,9 @@ const killed = /code=killed, status=9\/KILL|killed by the OOM killer/;
 /** xcatd logs this at each start if the service tftp has the port, after in.tftpd's own complaint, and works on. */
 const ownTftpFailed = /Can not execute command \S*in\.tftpd/;
 
+/** Older log entries do not explain why a unit has just ended, ms. */
+export const recentLogMs = 120_000;
+
 /** A line of the journal, and whether it is the service manager's. */
 export interface JournalLine extends OutputLine {
   readonly byManager: boolean;

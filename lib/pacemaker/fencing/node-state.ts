@@ -16,6 +16,11 @@ export async function isToBeFenced(): Promise<boolean> {
   return state?.nodes.some(({ name, isMember, unclean }) => name === self && isMember && unclean) ?? false;
 }
 
+/** Pacemaker goes on monitoring an unmanaged resource, whose administrator may be working on the files of a stopped server. */
+export async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
+  return (await stateIfKnown(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
+}
+
 /** What a cluster with fencing can guarantee about one of its nodes. */
 export type NodeGuarantee =
   /** It is not online, and no fencing of it is pending. */

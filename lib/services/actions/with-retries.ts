@@ -4,7 +4,7 @@ import { forget, recall, remember } from '../../host/run-state';
 import { hasStalled } from '../../host/standstill';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
+import { attempt, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import type { ServiceOptions } from '../selection';
 
@@ -37,21 +37,21 @@ export async function runWithRetries<T>(
   { deadline, log, retries, retryDelayMs, onRetry, isFutile }: ServiceContext,
 ): Promise<T> {
   const what = `${verb} ${service}`;
-  for (let attempt = 1; ; attempt++) {
+  for (let tries = 1; ; tries++) {
     try {
       const result = await work(deadline);
       log.info(`${what} [Passed]`);
-      if (attempt > 1) recordRetry(undefined);
+      if (tries > 1) recordRetry(undefined);
       return result;
     } catch (error) {
       // After a standstill each further try would take another `stall_timeout`, while the other node may do better.
       const isHopeless = (await isFutile?.(error)) || hasStalled(service);
-      if (isHopeless || attempt >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
+      if (isHopeless || tries >= Math.max(1, retries) || deadline.remaining() <= retryDelayMs) {
         log.error(`${what} [Failed]: ${messageOf(error)}`);
-        if (attempt > 1) recordRetry(undefined);
+        if (tries > 1) recordRetry(undefined);
         throw error;
       }
-      const failed = `${what}: try ${attempt} of ${retries} failed: ${messageOf(error)}`;
+      const failed = `${what}: try ${tries} of ${retries} failed: ${messageOf(error)}`;
       log.warning(failed);
       recordRetry(failed);
       onRetry?.();
@@ -69,12 +69,9 @@ const name = 'retrying';
 
 /** Records what this process is retrying, for the status command; undefined clears it. Never throws, so that it cannot fail a start. */
 function recordRetry(text: string | undefined): void {
-  try {
-    if (text === undefined) forget(name);
-    else remember(name, { process: identify(process.pid), text } satisfies Retry);
-  } catch {
-    // /run is full. The message is in the system log anyway.
-  }
+  // If /run is full, the message is in the system log anyway.
+  if (text === undefined) attempt(() => forget(name));
+  else attempt(() => remember(name, { process: identify(process.pid), text } satisfies Retry));
 }
 
 /** Describes what an agent on this node is retrying. Returns undefined if none is. */

@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../../host/clock';
 import { listeningPorts } from '../../host/network/ports';
-import { unitError, wasStoppedOnRequest } from '../../host/programs/unit-log';
+import { recentLogMs, unitError, wasStoppedOnRequest } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { unitActivity } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
@@ -21,8 +21,6 @@ import { followSite } from './upkeep';
 
 // Gathers the facts that may explain a service's problem.
 
-/** Older log entries do not explain why a service has just ended, ms. */
-const recentLogMs = 120_000;
 const noRestart = { restart: 'none', fault: undefined } as const;
 
 /** The monitor began to look at `since`, in seconds after boot. A service that is being restarted may take the rest of its time. */

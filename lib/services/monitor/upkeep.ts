@@ -46,6 +46,7 @@ export async function startRepaired(
     // An NFS server must not start without the previous node's clients.
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
     if ((await pendingRejection(service, site, limit))?.id === 'config-invalid') continue;
+    const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
     if (await isUnmanaged(instance, limit)) return;
     if (service.name === 'xcatd') {
       // A package upgrade may have started it outside its unit.
@@ -55,12 +56,6 @@ export async function startRepaired(
     for (const unit of stopped.reverse())
       if (await succeeds(startUnit(unit, limit))) log.info(`started ${unit}, which was down`);
   }
-}
-
-/** Pacemaker goes on monitoring an unmanaged resource, whose administrator may be editing the leases or zones of a stopped server. */
-async function isUnmanaged(resource: string, deadline: Deadline): Promise<boolean> {
-  const { stateIfKnown } = await import('../../pacemaker/fencing/node-state.js');
-  return (await stateIfKnown(deadline))?.resources.some(({ id, managed }) => id === resource && !managed) ?? false;
 }
 
 /** Acts on the diagnoses. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */

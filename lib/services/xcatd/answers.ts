@@ -96,19 +96,15 @@ export async function xcatdElsewhere(
   deadline: Deadline,
 ): Promise<string[]> {
   if (thisNode === undefined || !services.some(({ name }) => name === 'xcatd')) return [];
-  const all = corosyncNodes();
-  const others = all.filter(({ name, address }) => name !== undefined && name !== thisNode && address !== undefined);
-  const answers = await Promise.all(
-    others.map(
-      async ({ name = '', address = '' }) =>
-        (await acceptsConnections(address, site.xcatdPort, connectTimeoutMs)) && isSetUp(name, deadline),
-    ),
-  );
-  const found = others.filter((_node, index) => answers[index]);
+  const answers = corosyncNodes().map(async ({ name, address }) => {
+    if (name === undefined || name === thisNode || address === undefined) return [];
+    const listens = await acceptsConnections(address, site.xcatdPort, connectTimeoutMs);
+    return listens && (await isSetUp(name, deadline)) ? [name] : [];
+  });
+  const found = (await Promise.all(answers)).flat();
   if (found.length === 0) return [];
-  const names = found.map(({ name }) => name).join(', ');
   // The advice comes first, because Pacemaker keeps only 128 characters.
-  const reason = `on passive node ${names}, stop xcatd or whatever else listens on its port ${site.xcatdPort}; an upgrade of xCAT starts it`;
+  const reason = `on passive node ${found.join(', ')}, stop xcatd or whatever else listens on its port ${site.xcatdPort}; an upgrade of xCAT starts it`;
   return [reason];
 }
 
