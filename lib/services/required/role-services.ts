@@ -1,7 +1,7 @@
 import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { roleStateIn } from '../../role-state/role-state';
-import type { ServiceName } from '../catalogue';
+import { type ServiceName, serviceNames } from '../catalogue';
 import { type RequiredService, requestedServices, servicesProblem } from '../selection';
 import { runningOn } from './reports';
 import { readServiceRecord } from './required-services';
@@ -49,6 +49,16 @@ export function requestedByParameters({
 }: ResourceParameters[string] = {}): readonly ServiceName[] {
   return requestedServices({ services: servicesProblem(services) ? [] : wordsOf(services), except: wordsOf(except) })
     .names;
+}
+
+/** The services that the two resources are configured to run, those of xcat-services first; all if the group is not registered. */
+export function configuredServices(parameters: ResourceParameters | undefined): readonly ServiceName[] {
+  if (parameters === undefined) return serviceNames;
+  const told = serviceResources.toReversed().flatMap((id) => {
+    const own = parameters[id];
+    return own ? requestedServices({ services: wordsOf(own.services), except: wordsOf(own.except) }).names : [];
+  });
+  return [...new Set(told)];
 }
 
 async function recorded(resource: string, directory: string | undefined, deadline: Deadline) {

@@ -7,7 +7,6 @@ import {
 import { movableStorage, pinStorage } from '../../cluster/change/storage-pin';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import { fencesOf } from '../../cluster/configuration/fencing';
-import { network, services as xcatServices } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { clusterSituation } from '../../cluster/state/situation';
@@ -15,9 +14,7 @@ import { features } from '../../features/features';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib } from '../../pacemaker/access';
-import { type ServiceName, serviceNames } from '../../services/catalogue';
-import { requestedServices } from '../../services/selection';
-import { listOf } from '../../site/options';
+import { configuredServices } from '../../services/required/role-services';
 import { savedProgress, writeCopyProgress } from '../../site/removal-progress';
 import { allowedNodes, isUnstarted, outdatedText, staysStopped } from '../../steps/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
@@ -164,15 +161,3 @@ export const removeGroup: RemovalStep = {
     say(`removed from the cluster: ${removed.join(', ')}; backup of the previous CIB: ${backup ?? 'none needed'}`);
   },
 };
-
-/** The services that the two resources were configured to run; all services where the resources are gone already. */
-function configuredServices(parameters: ReturnType<typeof registeredParameters>): readonly ServiceName[] {
-  if (parameters === undefined) return serviceNames;
-  const told = [xcatServices, network].flatMap(({ name }) => {
-    const own = parameters[name];
-    return own
-      ? requestedServices({ services: listOf(own.services ?? ''), except: listOf(own.except ?? '') }).names
-      : [];
-  });
-  return [...new Set(told)];
-}

@@ -9,16 +9,14 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import type { Attachment } from '../../host/storage/attachment';
 import type { Deadline } from '../../ocf/deadline';
-import { wordsOf } from '../../ocf/parameters';
 import type { Cib } from '../../pacemaker/cib';
 import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
 import { kea } from '../../services/dhcp/kea';
 import { hasExportsMark, nfs, rolePaths } from '../../services/nfs/service';
 import { packageOf } from '../../services/packages';
 import { installedServices, missingServices } from '../../services/required/required-services';
-import { roleServices, serviceResources } from '../../services/required/role-services';
+import { configuredServices, roleServices } from '../../services/required/role-services';
 import { isStarting, running } from '../../services/running';
-import { requestedServices } from '../../services/selection';
 import { hasFlushHook } from '../../services/xcatd/flush-hook';
 import { xcatdTitles } from '../../services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
@@ -91,17 +89,8 @@ export async function namedVariantsInUse(
   for (const unit of variants.filter((name) => installedUnit([name]) === name && installedUnit(['named']) !== name)) {
     if (unitProcesses(unit).length > 0 || (await isEnabledAtBoot(unit, deadline))) inUse.push(unit);
   }
-  return inUse.length > 0 && runsNamed(cib) && !(await hasExternalDns()) ? inUse : [];
-}
-
-function runsNamed(cib: Cib | undefined): boolean {
-  const parameters = cib && registeredParameters(cib);
-  if (!parameters) return true;
-  return serviceResources.some((id) => {
-    const { services, except } = parameters[id] ?? {};
-    const { names } = requestedServices({ services: wordsOf(services), except: wordsOf(except) });
-    return id in parameters && names.includes('named');
-  });
+  const runsNamed = configuredServices(cib && registeredParameters(cib)).includes('named');
+  return inUse.length > 0 && runsNamed && !(await hasExternalDns()) ? inUse : [];
 }
 
 /** This node's NFS server. Undefined where the management node exports nothing, as far as this node knows. Throws system errors. */
