@@ -1,10 +1,11 @@
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { isBelow } from '../host/files/paths';
+import { firstFew } from '../host/lists';
 import { errorLine } from '../host/programs/error-line';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { cfglocFile } from '../xcat/cfgloc';
+import { cfglocFile, readCfgloc } from '../xcat/cfgloc';
 import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
 import { configurationDirectory, type DatabaseEngine } from '../xcat/layout';
 import { serverKinds } from './engines';
@@ -47,9 +48,8 @@ export async function filesOutside(layout: DatabaseLayout, deadline: Deadline): 
 
 /** For messages: `/srv/wal (symbolic link /var/lib/pgsql/data/pg_wal), ...`. */
 export function locationsText(locations: readonly FileLocation[]): string {
-  const shown = locations.slice(0, 5).map(({ what, path }) => `${path} (${what})`);
-  const more = locations.length - shown.length;
-  return more > 0 ? `${shown.join(', ')} and ${more} more` : shown.join(', ');
+  const texts = locations.map(({ what, path }) => `${path} (${what})`);
+  return firstFew(texts, 5);
 }
 
 /** Follows `links` from `locations`, and returns the places that are reached outside the shared paths and the shared directory. */
@@ -99,9 +99,7 @@ async function serverLocations(
 
 /** A cfgloc of the form `SQLite:/some/directory` makes xCAT keep its tables there. */
 async function sqliteDirectory(directory: string | undefined, deadline: Deadline): Promise<FileLocation[]> {
-  const text = await sharedStorage(directory ?? configurationDirectory, deadline).read(
-    join(directory ?? '/', cfglocFile),
-  );
+  const text = await readCfgloc(deadline, directory);
   const path = /^SQLite:(\/.*)/i.exec(text?.trim() ?? '')?.[1];
   return path === undefined ? [] : [{ what: `named in ${cfglocFile}`, path }];
 }

@@ -25,7 +25,7 @@ import { activePlacement } from '../services/dhcp/placement';
 import { sshState } from '../services/ssh';
 import { attachedSet } from '../xcat/attached';
 import { certificateFacts } from '../xcat/certificates';
-import { cfglocFile, parseCfgloc } from '../xcat/cfgloc';
+import { cfglocFile, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable, siteOf } from '../xcat/client';
 import { serverPathsOf } from '../xcat/database-servers';
 import { unfinishedImages } from '../xcat/files/images';
@@ -64,7 +64,7 @@ import {
   withFiles,
 } from './facts/unshared-paths';
 import { versionsHere } from './facts/versions';
-import { cfglocText, misansweredAddresses, requireXcatd, tableFacts } from './facts/xcat';
+import { misansweredAddresses, requireXcatd, tableFacts } from './facts/xcat';
 import type { Finding } from './finding';
 import { Journal, lockFile } from './journal';
 import { databaseContext } from './local-services';
@@ -227,7 +227,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     versions: ofXcat(async (database) =>
       versionsHere(database, deadline, undefined, valueIfKnown(await storage())?.records),
     ),
-    cfgloc: ofData(async (_, directory) => parseCfgloc(await cfglocText(directory, deadline))),
+    cfgloc: ofData(async (_, directory) => parseCfgloc(await readCfgloc(deadline, directory))),
     databaseAnswer: ofData((database, directory) => databaseAnswer(database, directory, deadline)),
     /** The database clients that lack access. Collected on the active node only. */
     withoutAccess: ofXcat(async (database) => ((await isActiveHere()) ? clientsWithoutAccess(database, deadline) : [])),

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { encodingProblem, textLines } from '../host/files/text-file';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
@@ -109,7 +110,11 @@ export function engineOf(word: string): DatabaseLocation['engine'] {
   return name === 'sqlite' ? name : (serverEngines.find(isMeant) ?? 'other');
 }
 
-/** The text of xCAT's cfgloc on the data that is attached; null when there is none, which means SQLite. @throws Failure `storage-*`. */
-export function readCfgloc(deadline: Deadline): Promise<string | null> {
-  return sharedStorage(configurationDirectory, deadline).read(cfglocFile);
+/**
+ * The text of cfgloc on the shared `directory`, or else at its usual path; null when there is none, which means SQLite. A child process reads
+ * it in both cases, because a link left by a crash may lead to hung storage. It contains the password, so never store it in a fact.
+ * @throws Failure `storage-*`.
+ */
+export function readCfgloc(deadline: Deadline, directory?: string): Promise<string | null> {
+  return sharedStorage(directory ?? configurationDirectory, deadline).read(join(directory ?? '/', cfglocFile));
 }

@@ -4,11 +4,10 @@ import { clusterSituation, isStarted, type Situation } from '../../cluster/state
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { clearFailedDrill, noteFailedDrill } from '../../readiness/failed-drill';
-import { roleStateIn } from '../../role-state/role-state';
-import { readSavedSite } from '../../role-state/saved-site';
 import type { ServiceName } from '../../services/catalogue';
 import { queryCluster } from '../../site/facts/cluster';
 import { forecastMove } from '../../site/facts/forecast';
+import { siteSettings } from '../../site/facts/own-xcat';
 import { type Finding, findingText, listText, mergeFindings } from '../../site/finding';
 import { takeoverObstacles } from '../../site/rules/takeover-obstacles';
 import { runStage } from '../../steps/runner';
@@ -212,7 +211,7 @@ export class Drill {
    */
   private async readSite(): Promise<void> {
     if (this.site.master !== '') return;
-    this.site = await readSavedSite(roleStateIn(this.plan.directory, Deadline.in(lookMs))).catch(() => unknownSite);
+    this.site = await siteSettings(this.plan.directory, Deadline.in(lookMs)).catch(() => unknownSite);
   }
 }
 

@@ -9,12 +9,11 @@ import type { Deadline } from '../../ocf/deadline';
 import type { ReasonId } from '../../ocf/exit-reasons';
 import { messageOf } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { parseCfgloc, parseConnection } from '../../xcat/cfgloc';
+import { parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { serviceNodes } from '../../xcat/client';
 import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
 import { databaseContext } from '../local-services';
 import type { Settings } from './settings';
-import { cfglocText } from './xcat';
 
 /** The result of a test query to xCAT's database from this node. */
 interface DatabaseAnswer {
@@ -40,7 +39,7 @@ export async function databaseAnswer(
     const problem = await databaseFor(engine).checkDeeply(context).catch(messageOf);
     return { problem: typeof problem === 'string' ? problem : problem?.message, risks: [] };
   }
-  const connection = parseConnection((await cfglocText(directory, deadline)) ?? '');
+  const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
   const kind = serverKinds[engine];
   const failed = await querySiteTable(kind, connection, context);
   const mistake = failed?.id === 'db-waits' ? undefined : await mistakeOfStarted(kind, connection, context);
@@ -88,7 +87,7 @@ export async function databaseFilesOutside(
   isActive: boolean,
   deadline: Deadline,
 ): Promise<FileLocation[]> {
-  const engine = settings?.database ?? parseCfgloc(await cfglocText(undefined, deadline)).engine;
+  const engine = settings?.database ?? parseCfgloc(await readCfgloc(deadline)).engine;
   if (engine === 'other') return [];
   const sharedPaths = settings?.attachments.map(({ path }) => path) ?? standardPaths(engine);
   return filesOutside({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);

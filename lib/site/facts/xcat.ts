@@ -1,22 +1,10 @@
-import { join } from 'node:path';
 import { flowControlSource } from '../../host/network/datagrams';
 import { isIPv4 } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
-import { cfglocFile } from '../../xcat/cfgloc';
 import { isEnabled, type Row, siteOf } from '../../xcat/client';
-import { configurationDirectory, xcatdUnit } from '../../xcat/layout';
+import { xcatdUnit } from '../../xcat/layout';
 import { readServerTables } from '../../xcat/references/corrections';
-
-/**
- * The text of cfgloc, from the shared `directory`, or if that is undefined, from the local disk. A child process reads it in both cases,
- * because a link left by a crash may lead to hung storage. It contains the password, so never store it in a fact.
- * @throws Failure `storage-*`.
- */
-export function cfglocText(directory: string | undefined, deadline: Deadline): Promise<string | null> {
-  return sharedStorage(directory ?? configurationDirectory, deadline).read(join(directory ?? '/', cfglocFile));
-}
 
 /** The tables that name the management node, as xcatd gives them. @throws Error where it does not run here; Failure as readTable. */
 export async function tableFacts(deadline: Deadline) {

@@ -1,3 +1,4 @@
+import { firstFew } from '../../host/lists';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
 import { engineOf } from '../../xcat/cfgloc';
@@ -91,7 +92,8 @@ export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) 
   const isNeeded = ({ table, attribute }: AttributeChange) =>
     table === 'site' || (table === 'networks' && attribute === 'tftpserver');
   const byHand = wrong.length > shownRows ? '' : `; for the tables alone: ${wrong.map(commandText).join('; ')}`;
-  return (wrong.some(isNeeded) ? problem : warning)(firstFew(wrong.map(wrongText)), `${setUpAgain}${byHand}`);
+  const evidence = firstFew(wrong.map(wrongText), shownRows);
+  return (wrong.some(isNeeded) ? problem : warning)(evidence, `${setUpAgain}${byHand}`);
 }
 
 function flowControlFinding(facts: Facts): Finding | undefined {
@@ -107,7 +109,7 @@ function uncorrectableFinding(facts: Facts): Finding | undefined {
   const found = uncorrectable(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   if (found.length === 0) return undefined;
   return warning(
-    `${firstFew(found)}, in a network without a virtual address`,
+    `${firstFew(found, shownRows)}, in a network without a virtual address`,
     'add one: run xcatha-setup on this node again, with --extra-vip',
   );
 }
@@ -116,12 +118,7 @@ function oneHostFinding(facts: Facts): Finding | undefined {
   const placement = valueIfKnown(facts.placement);
   if (!placement) return undefined;
   const found = oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
-  return found.length === 0 ? undefined : warning(firstFew(found), oneHostAdvice);
-}
-
-function firstFew(items: readonly string[]): string {
-  const more = items.length > shownRows ? ` and ${items.length - shownRows} more` : '';
-  return `${items.slice(0, shownRows).join(', ')}${more}`;
+  return found.length === 0 ? undefined : warning(firstFew(found, shownRows), oneHostAdvice);
 }
 
 /** Like attributesFinding, for one attribute of the site table. If it is correct, the evidence is its value. */
