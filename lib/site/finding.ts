@@ -18,8 +18,9 @@ export interface Finding {
   readonly remedy?: Remedy;
 }
 
-export function ok(evidence: string): Finding {
-  return { severity: 'ok', evidence };
+/** `remedy` is a recommendation. */
+export function ok(evidence: string, remedy?: Remedy): Finding {
+  return { severity: 'ok', evidence, ...(remedy && { remedy }) };
 }
 
 export function warning(evidence: string, remedy: Remedy): Finding {

@@ -51,10 +51,10 @@ export const certificateChecks: readonly Check[] = [
     if (!server || hostname === undefined) throw new NotApplicable('there is no such certificate, or no virtual name');
     const short = hostname.split('.')[0] ?? hostname;
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
-    return {
-      ...ok(`${server.names.join(', ')}, not ${short}, which xCAT's commands and service nodes accept`),
-      remedy: remedy`only if another client rejects the name: ${regenerate}`,
-    };
+    return ok(
+      `${server.names.join(', ')}, not ${short}, which xCAT's commands and service nodes accept`,
+      remedy`only if another client rejects the name: ${regenerate}`,
+    );
   }),
 ];
 

@@ -89,11 +89,10 @@ export const clusterChecks: readonly Check[] = [
       clusterProperty(cib, name) ?? clusterProperty(cib, name.replace('stonith-', 'fencing-'));
     const unset = names.filter((name) => !isSet(name));
     if (unset.length === 0) return ok(names.join(', '));
-    return {
-      ...ok(`not set: ${listText(unset)}`),
-      remedy:
-        'recommended: run xcatha-setup again with --tune-cluster; by default Pacemaker pauses fencing after 10 failed attempts, and a takeover is slower on a busy node',
-    };
+    return ok(
+      `not set: ${listText(unset)}`,
+      'recommended: run xcatha-setup again with --tune-cluster; by default Pacemaker pauses fencing after 10 failed attempts, and a takeover is slower on a busy node',
+    );
   }),
 ];
 

@@ -245,7 +245,7 @@ export function outsideFinding(
   const described = ({ namedBy, path, found }: OutsidePlace) =>
     `${namedBy} leads to ${path}${found === 'absent' ? ', which does not exist on this node' : ''}`;
   const evidence = `not in the shared data: ${(local.length > 0 ? local : places).map(described).join('; ')}`;
-  if (local.length === 0) return { severity: 'ok', evidence, remedy: 'mount the same storage there on the other node' };
+  if (local.length === 0) return ok(evidence, 'mount the same storage there on the other node');
   const shareable = local.filter(
     ({ path, found }) => found === 'data' && !sharePathProblem(path, { ...settings, shares: [] }),
   );

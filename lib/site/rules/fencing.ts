@@ -175,12 +175,10 @@ function parameterFinding(fencing: Fencing, device: Device): Finding | undefined
 function powerLossNote(fencing: Fencing, nodes: readonly string[]): Finding | undefined {
   const exposed = nodes.filter((node) => needsItsBmc(fencing, node));
   if (exposed.length === 0) return undefined;
-  return {
-    ...ok(
-      `only a BMC fences ${listText(exposed)}, so nothing fails over when a host loses power together with its BMC`,
-    ),
-    remedy: 'to cover that, add a PDU (xcatha-setup --fence all=AGENT:…) or an SBD disk (xcatha-setup --sbd)',
-  };
+  return ok(
+    `only a BMC fences ${listText(exposed)}, so nothing fails over when a host loses power together with its BMC`,
+    'to cover that, add a PDU (xcatha-setup --fence all=AGENT:…) or an SBD disk (xcatha-setup --sbd)',
+  );
 }
 
 /** Whether every way to fence a node that has no power includes its BMC. */

@@ -42,9 +42,9 @@ export const upgradeChecks: readonly Check[] = [
     if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
     const entries = packages.map((name) => `"${name}";`).join(' ');
     const command = `echo 'Unattended-Upgrade::Package-Blacklist { ${entries} };' >> /etc/apt/apt.conf.d/51xcatha`;
-    return {
-      ...ok(`unattended-upgrades may upgrade and restart ${listText(packages)}`),
-      remedy: remedy`recommended on both nodes: ${{ command }}`,
-    };
+    return ok(
+      `unattended-upgrades may upgrade and restart ${listText(packages)}`,
+      remedy`recommended on both nodes: ${{ command }}`,
+    );
   }),
 ];
