@@ -1,13 +1,12 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { neededPrimitives } from '../cluster/state/dependencies';
-import { registeredUnits } from '../cluster/state/followers';
 import { readLocalFile } from '../host/files/local-file';
 import { heldAddresses } from '../host/network/addresses';
 import { interfaceNames, kernelNic, linkState } from '../host/network/interfaces';
 import { isSamePort, listeningSockets } from '../host/network/sockets';
 import { apacheConfiguration } from '../host/programs/apache';
-import { localUnits } from '../host/programs/local-units';
+import { type LocalUnit, localUnits } from '../host/programs/local-units';
 import type { LoadedModules } from '../host/programs/perl';
 import { procText, programName } from '../host/programs/processes';
 import { failureCause, isInstalled, run } from '../host/programs/run';
@@ -17,7 +16,7 @@ import { attempt } from '../ocf/failure';
 import { filesystemResources, valuesOf } from '../pacemaker/cib';
 import { isConsoleServer } from '../services/consoles';
 import { installedServices } from '../services/required/required-services';
-import { type Answers, fact, NotApplicable, once } from '../site/fact';
+import { type Answers, type Fact, fact, NotApplicable, once } from '../site/fact';
 import type { Cluster } from '../site/facts/cluster';
 import type { Settings } from '../site/facts/settings';
 import type { Facts } from '../site/site';
@@ -42,7 +41,10 @@ export interface ExchangeResult {
 }
 
 /** All facts that the readiness test uses. */
-export type ReadinessFacts = Facts & FirewallFacts & Answers<ReturnType<typeof readinessQuestions>>;
+export interface ReadinessFacts extends Facts, FirewallFacts, Answers<ReturnType<typeof readinessQuestions>> {
+  /** That of the check site-units. */
+  readonly siteUnits: Fact<readonly LocalUnit[]>;
+}
 
 const limitMs = 15_000;
 
@@ -61,12 +63,6 @@ export function readinessQuestions(
     neededUnits: ofNeeds(({ services }) =>
       localUnits(
         services.flatMap(({ units }) => units),
-        deadline,
-      ),
-    ),
-    followingUnits: fact(() =>
-      localUnits(
-        registeredUnits(cluster.cib).map(({ name }) => name),
         deadline,
       ),
     ),

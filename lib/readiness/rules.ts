@@ -103,7 +103,7 @@ function unitFindings(facts: ReadinessFacts): Finding[] {
   const needed = servicesHere(facts).flatMap(({ units }) => units);
   const units = [
     ...valueOrSkip(facts.neededUnits).filter(({ name }) => needed.includes(name)),
-    ...valueOrSkip(facts.followingUnits),
+    ...valueOrSkip(facts.siteUnits),
   ];
   return units
     .filter(({ installed }) => !installed)

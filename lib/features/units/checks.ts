@@ -3,7 +3,7 @@ import { vip } from '../../cluster/configuration/resources';
 import { remedy } from '../../cluster/remedy';
 import { registeredUnits } from '../../cluster/state/followers';
 import { failedText, isInTransition } from '../../cluster/state/situation';
-import { type LocalUnit, localUnits } from '../../host/programs/local-units';
+import type { LocalUnit } from '../../host/programs/local-units';
 import type { Starters } from '../../host/programs/unit-starters';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
@@ -21,12 +21,15 @@ import {
   type SiteQuestions,
   settingsOrSkip,
 } from '../../site/site';
-import { type UnitState, unitStates } from './resources';
+import { type UnitState, unitStates, withLocalState } from './resources';
 
 /** The facts that these checks need beyond the site's. */
 export function unitQuestions(site: SiteQuestions, deadline: Deadline) {
   return {
-    siteUnits: fact(async () => siteUnitFacts(valueIfKnown(await site.cluster())?.cib, deadline)),
+    siteUnits: fact(async (): Promise<LocalUnit[]> => {
+      const cib = valueIfKnown(await site.cluster())?.cib;
+      return cib ? withLocalState(registeredUnits(cib), deadline) : [];
+    }),
   };
 }
 
@@ -97,10 +100,4 @@ function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {
     `${missing.join(' and ')} of ${id} and ${groupId}`,
     'it may run without its data: run xcatha-setup again',
   );
-}
-
-/** The units that were registered with --unit, as they are on this node. */
-export function siteUnitFacts(cib: Cib | undefined, deadline: Deadline): Promise<LocalUnit[]> {
-  const names = (cib ? registeredUnits(cib) : []).map(({ name }) => name);
-  return localUnits(names, deadline);
 }

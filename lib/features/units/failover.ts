@@ -1,10 +1,9 @@
 import type { SiteUnit } from '../../cluster/configuration/followers';
-import { localUnits } from '../../host/programs/local-units';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Reporter } from '../../site/reporter';
-import { unitTimeouts } from './resources';
+import { unitTimeouts, withLocalState } from './resources';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.
 
@@ -17,10 +16,9 @@ export async function unitsToChange(
   units: readonly SiteUnit[],
   deadline: Deadline,
 ): Promise<SiteUnit[]> {
-  const names = units.map(({ name }) => name);
-  const local = await localUnits(names, deadline);
-  if (action === 'start') return units.filter((_unit, at) => !local[at]?.running);
-  return units.filter((_unit, at) => local[at]?.installed || local[at]?.running).toReversed();
+  const local = await withLocalState(units, deadline);
+  if (action === 'start') return local.filter(({ running }) => !running);
+  return local.filter(({ installed, running }) => installed || running).toReversed();
 }
 
 /** Starts all of them. @throws Failure `unit-start` for the first critical one that failed; the management node stays up. */

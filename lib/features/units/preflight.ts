@@ -1,12 +1,12 @@
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
-import { localUnits } from '../../host/programs/local-units';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cluster } from '../../site/facts/cluster';
 import type { SetupOptions } from '../../site/options';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueProblems } from '../feature';
 import { mergeUnits, readUnit, unitRefusal } from './options';
+import { withLocalState } from './resources';
 
 /**
  * Merges --unit, by systemd's canonical names, with the pair's existing units. A unit that is new to the pair must be installed on this
@@ -20,7 +20,7 @@ export async function resolveUnits(
   const { options, cluster, records } = found;
   const { cib } = cluster;
   const known = registeredParameters(cib) ? registeredUnits(cib) : records.flatMap(({ units = [] }) => units);
-  const given = await readLocally(options.units ?? [], deadline);
+  const given = await withLocalState((options.units ?? []).map(readUnit), deadline);
   const problems = given.flatMap(({ name, realName, installed }) => {
     if (known.some((unit) => unit.name === realName)) return [];
     const absent = installed ? undefined : 'is not installed on this node, or is masked';
@@ -28,27 +28,19 @@ export async function resolveUnits(
   });
   const added = given.map(({ realName, critical }) => ({ name: realName, critical }));
   const units = mergeUnits([...known, ...(postponesNew ? [] : added)]);
-  const names = units.map(({ name }) => name);
-  const missing = (await localUnits(names, deadline)).filter(({ installed }) => !installed);
+  const missing = (await withLocalState(units, deadline)).filter(({ installed }) => !installed);
   return {
     units,
     problems,
-    postponed: added.map(({ name }) => name).filter((name) => !names.includes(name)),
+    postponed: added.map(({ name }) => name).filter((name) => !units.some((unit) => unit.name === name)),
     warnings: missing.map(
       ({ name }) => `${name} is not installed on this node: install it, then run xcatha-setup here again`,
     ),
   };
 }
 
-/** Reads values of --unit, and adds the state of each unit on this node. */
-async function readLocally(texts: readonly string[], deadline: Deadline) {
-  const units = texts.map(readUnit);
-  const names = units.map(({ name }) => name);
-  return (await localUnits(names, deadline)).map((local, at) => ({ ...local, critical: units[at]?.critical ?? false }));
-}
-
 /** Those values of --unit whose service is installed on this node. */
 export async function installedAmong(texts: readonly string[], deadline: Deadline): Promise<string[]> {
-  const local = await readLocally(texts, deadline);
+  const local = await withLocalState(texts.map(readUnit), deadline);
   return texts.filter((_text, at) => local[at]?.installed);
 }

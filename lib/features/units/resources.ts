@@ -3,6 +3,8 @@ import { buildResource, type Companion, followerMeta, groupId } from '../../clus
 import { vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import type { Situation } from '../../cluster/state/situation';
+import { localUnits } from '../../host/programs/local-units';
+import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 
 export type UnitState = ReturnType<typeof unitStates>[number];
@@ -19,6 +21,12 @@ export function unitStates(cib: Cib, { units, failures }: Situation) {
       failures: failures.filter(({ resource }) => resource === unit.id),
     };
   });
+}
+
+/** Adds to each unit its state on this node. */
+export async function withLocalState<Unit extends SiteUnit>(units: readonly Unit[], deadline: Deadline) {
+  const names = units.map(({ name }) => name);
+  return (await localUnits(names, deadline)).map((local, at) => ({ ...(units[at] as Unit), ...local }));
 }
 
 /** Operation timeouts in seconds. By default systemd waits 90 s for a start, and for a stop 90 s after each of two signals. */

@@ -1,7 +1,7 @@
 import { registeredUnits } from '../../cluster/state/followers';
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, relatedIds } from '../../cluster/state/probes';
-import { siteUnitFacts } from '../../features/units/checks';
+import { withLocalState } from '../../features/units/resources';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
@@ -51,9 +51,8 @@ async function refresh({ context, progress, stop }: StepRun): Promise<void> {
  * agent was installed later.
  */
 async function outdated(context: SetupContext, cib: Cib): Promise<string[]> {
-  const absent = (await siteUnitFacts(cib, Deadline.in(lookMs))).filter(({ installed }) => !installed);
-  const hopeless = registeredUnits(cib).filter(({ name }) => absent.some((unit) => unit.name === name));
-  const ids = relatedIds(cib).filter((id) => !hopeless.some((unit) => unit.id === id));
+  const units = await withLocalState(registeredUnits(cib), Deadline.in(lookMs));
+  const ids = relatedIds(cib).filter((id) => !units.some((unit) => unit.id === id && !unit.installed));
   const failed = isNewHost(context) ? failCounts(cib).filter(({ node }) => node === context.node) : [];
   const banned = bannedByProbe(cib, context.node, ids);
   return ids.filter((id) => banned.includes(id) || failed.some(({ resource }) => resource === id));

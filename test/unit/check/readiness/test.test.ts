@@ -61,7 +61,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
     exchanged,
     needs: { known: needs },
     consoleServers: ['conserver'],
-    followingUnits: { known: [] },
+    siteUnits: { known: [] },
     neededUnits: { known: [unit('named', true), unit('xcatd', true), unit('goconserver', false)] },
     programFaults: { known: [] },
     webServerError: { known: undefined },
@@ -139,7 +139,7 @@ test('a node that cannot be compared is not ready, for one reason', async (t) =>
 test('each fault gives one reason', async (t) => {
   const cases: [Partial<TestFacts>, RegExp][] = [
     [{ neededUnits: { known: [unit('named', false)] } }, /^standby-units: the unit named is masked/],
-    [{ followingUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
+    [{ siteUnits: { known: [unit('slurmctld', false)] } }, /^standby-units: the unit slurmctld/],
     [
       {
         neededUnits: { known: [unit('named', false)] },
