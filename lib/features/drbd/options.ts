@@ -1,10 +1,9 @@
 import type { FileSystemRequest } from '../../cluster/configuration/storage';
 import { hasOldRoles } from '../../cluster/state/storage';
 import { ipProblem } from '../../host/network/ip-address';
-import { printable } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
 import type { Options } from '../../site/options';
-import type { Feature } from '../feature';
+import { type Feature, valueProblems } from '../feature';
 import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
 import { drbdClone } from './resources';
 
@@ -38,7 +37,7 @@ function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: Optio
   if (drbd === undefined) return drbdAddresses.length > 0 ? ['--drbd-address requires --drbd'] : [];
   const problems: string[] = [];
   if (!/^\/[\w./:@+=,#-]+$/.test(drbd)) {
-    problems.push(`--drbd "${printable(drbd)}" must be the path of a blank block device, such as /dev/sdb`);
+    problems.push(...valueProblems('drbd', drbd, 'must be the path of a blank block device, such as /dev/sdb'));
   }
   for (const [flag, text] of Object.entries({ '--device': device, '--after': after })) {
     if (text !== undefined) problems.push(`--drbd and ${flag} contradict each other: ${flag} is for existing storage`);
@@ -51,7 +50,7 @@ function drbdProblems({ drbd, drbdAddresses = [], fstype, device, after }: Optio
     const isRepeated = given.slice(0, index).some((other) => other.node === node || other.ip === ip);
     const problem = node === '' ? 'must be NODE=ADDRESS' : ipProblem(ip);
     const found = problem ?? (isRepeated ? 'repeats a node or an address' : undefined);
-    if (found) problems.push(`--drbd-address "${printable(drbdAddresses[index] ?? '')}" ${found}`);
+    problems.push(...valueProblems('drbd-address', drbdAddresses[index] ?? '', found));
   });
   return problems;
 }

@@ -125,9 +125,8 @@ export function networkFinding(address: VirtualAddress, own: readonly HeldAddres
 export function identityFinding(
   { ip, hostname }: VirtualAddress,
   others: readonly VirtualAddress[],
-  site: { readonly clusterNodes: readonly string[]; readonly records: readonly NodeRecord[]; readonly hosts: string },
+  { clusterNodes, records, hosts }: Pick<ExtraVipFacts, 'clusterNodes' | 'records' | 'hosts'>,
 ): Finding | undefined {
-  const { clusterNodes, records, hosts } = site;
   const isSame = (one: string, other = '') => one.toLowerCase().split('.')[0] === other.toLowerCase().split('.')[0];
   const node =
     records.find(({ addresses }) => addresses?.some((own) => own.ip === ip))?.node ??

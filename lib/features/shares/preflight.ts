@@ -1,7 +1,7 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { outdatedPaths, registeredShares, retireCommand } from '../../cluster/state/retired';
-import { isBelow, trimSlash } from '../../host/files/paths';
+import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
 import { attachmentState } from '../../host/storage/attachment';
 import { wordsOf } from '../../ocf/parameters';
 import type { Cluster } from '../../site/facts/cluster';
@@ -69,10 +69,7 @@ function isAttached(directory: string, path: string): boolean {
  * Returns the paths that are already shared: `present` through --share, and `linked` through an administrator's edit of the parameter
  * `links`.
  */
-function presentShares({ options, cluster, manifest, interrupted }: ShareFacts): {
-  present: string[];
-  linked: string[];
-} {
+function presentShares({ options, cluster, manifest, interrupted }: ShareFacts) {
   if (options.restore) return { present: [...options.restore.shares], linked: [] };
   const copied =
     manifest?.paths ??
@@ -92,8 +89,7 @@ function neededShares({ options, needed }: ShareFacts, shares: readonly string[]
   const canShare = (path: string) =>
     sharePathProblem(path, { ...options, shares }) === undefined &&
     (isAttached(options.directory, path) || localPathProblem(localPath(path)) === undefined);
-  const paths = [...new Set(needed.map(trimSlash))].filter(canShare);
-  return paths.filter((path) => !paths.some((other) => other !== path && isBelow(path, [other])));
+  return outermostPaths(needed.map(trimSlash).filter(canShare));
 }
 
 /** Returns why this run cannot add a shared path, if it cannot. The data must come from the first node or, later, from the active node. */
