@@ -20,7 +20,7 @@ export function addCheckCommand(program: Command): void {
     await awaitJoin(tell);
     const facts = await gatherSiteFacts();
     const results = inspect(facts);
-    const terminal = standardTerminal(process.stdout, process.env);
+    const terminal = standardTerminal(process.stdout);
     const shown = verbose ? 'evidence' : all ? 'all' : 'found';
     const text = json ? resultsAsJson(results, facts) : describeResults(withAdvice(results, facts), terminal, shown);
     print(maskKeys(text));

@@ -28,7 +28,6 @@ export function addGenerateCommand(program: Command): void {
   addOptions(program.command('generate'), 'generate')
     .usage('-p DIRECTORY -v ADDRESS [options]')
     .description('print the cluster configuration for the management node without changing anything')
-    .allowExcessArguments(false)
     .configureOutput({ outputError: (text, write) => write(text.replace(/^error: /, 'xcatha-setup: ')) })
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : ReturnCode.arguments))
     .action(async (texts: OptionTexts) => {

@@ -12,12 +12,12 @@ const furtherGroups: Readonly<Record<string, readonly OptionName[]>> = {
 };
 
 /** Groups the options in the help of a command that has those of the set-up. `firstHeading` is that of -p, -i and -v. */
-export function groupSetupOptions(command: Command, firstHeading: string): Command {
+export function groupSetupOptions(command: Command, firstHeading: string): void {
   const groups = { [firstHeading]: ['directory', 'nic', 'ip'], ...furtherGroups };
   for (const [heading, names] of Object.entries<readonly string[]>(groups)) {
     for (const option of command.options) if (names.includes(option.attributeName())) option.helpGroup(heading);
   }
-  return command.configureHelp({
+  command.configureHelp({
     // commander would order the groups by their first option, and so begin with that of --version.
     groupItems(items, visible, headingOf) {
       const listed = Object.keys(groups).flatMap((heading) => items.filter((item) => headingOf(item) === heading));

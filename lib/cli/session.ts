@@ -35,7 +35,7 @@ export class Session {
     process.chdir('/');
     useSeparateProcessGroups();
     const queued = (stream: NodeJS.WriteStream, descriptor: number): Terminal => ({
-      ...standardTerminal(stream, process.env),
+      ...standardTerminal(stream),
       write: (text) => this.enqueue(descriptor, maskKeys(text)),
     });
     this.stdout = queued(process.stdout, 1);

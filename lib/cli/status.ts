@@ -26,7 +26,7 @@ export function addStatusCommand(program: Command): void {
     const format = json ? 'json' : statusFormat;
     // Metrics are collected every minute, and have none for compute nodes.
     const report = buildStatusReport(await statusFacts({ withBoots: format !== 'prometheus' }));
-    const terminal = standardTerminal(process.stdout, process.env);
+    const terminal = standardTerminal(process.stdout);
     const text = maskKeys(statusAs(format, report, output === undefined ? terminal : { ...terminal, colour: false }));
     if (output === undefined) print(text);
     else publishFile(output, text);

@@ -12,14 +12,14 @@ export interface Terminal {
 }
 
 /** Wraps standard output or standard error. Colours are used on a terminal, unless NO_COLOR is set (no-color.org). */
-export function standardTerminal(stream: NodeJS.WriteStream, env: NodeJS.ProcessEnv): Terminal {
-  const interactive = stream.isTTY === true && env.TERM !== 'dumb';
+export function standardTerminal(stream: NodeJS.WriteStream): Terminal {
+  const interactive = stream.isTTY === true && process.env.TERM !== 'dumb';
   // The command must continue if the reader goes away (head, a closed connection).
   stream.on('error', () => {});
   return {
     write: (text) => stream.write(text),
     interactive,
-    colour: interactive && !env.NO_COLOR,
+    colour: interactive && !process.env.NO_COLOR,
     columns: stream.columns ?? 80,
   };
 }
