@@ -1,6 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
+import { parentsOf } from '../host/files/paths';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
 import type { Attachment } from '../host/storage/attachment';
@@ -325,13 +326,6 @@ export async function removeIncoming(paths: readonly string[], place: string): P
     await removeEmptyParents(path, place);
   }
   for (const empty of [place, dirname(place)]) await run('rmdir', [empty], { timeoutMs: smallMs });
-}
-
-/** The directories above a path, the outermost first, without the root: /root for /root/.xcat. */
-export function parentsOf(path: string): string[] {
-  const parents: string[] = [];
-  for (let parent = dirname(path); parent !== '/'; parent = dirname(parent)) parents.unshift(parent);
-  return parents;
 }
 
 /** Renames a tree within the shared directory. The caller must ensure that `to` does not exist. @throws Failure as runOk. */

@@ -67,9 +67,9 @@ export function outermostPaths(paths: Iterable<string>): string[] {
   return [...all].filter((path) => !parentsOf(path).some((parent) => all.has(parent)));
 }
 
-/** What precedes each slash of a path. */
+/** The directories above a path, the outermost first, without the root: /root for /root/.xcat. */
 export function parentsOf(path: string): string[] {
-  return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
+  return [...path.matchAll(/(?!^)\//g)].map(({ index }) => path.slice(0, index));
 }
 
 /** Decodes a path from mountinfo or an exports file, where a special character is a backslash and three octal digits. */

@@ -1,9 +1,9 @@
 import { lstatSync, mkdirSync, rmdirSync, type Stats, statSync, unlinkSync } from 'node:fs';
-import { freeName } from '../../host/files/paths';
+import { freeName, parentsOf } from '../../host/files/paths';
 import { type Tree, visibleTree } from '../../host/storage/local-tree';
 import { attempt } from '../../ocf/failure';
 import { isListed, listingFiles } from '../../xcat/records/listings';
-import { copyNames, flushStorage, parentsOf } from '../copy';
+import { copyNames, flushStorage } from '../copy';
 import { type Changes, type Entry, entriesText, pathOf, withChanges } from './listing';
 
 // A program that opens a file only for a moment, such as a cron job, cannot be waited for. What it has changed on the side that a switch
