@@ -30,16 +30,15 @@ export async function reviewFencing(
 
 /** Returns warnings about devices that will not have the effect that the administrator expects. */
 export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): string[] {
-  const isSame = (fence: FenceRequest): boolean =>
-    findResource(cib, fenceId(fence.node))?.attributes.type === fence.agent &&
-    differingParameters(fence, cib).length === 0;
-  const kept = fences
-    .filter((fence) => findResource(cib, fenceId(fence.node)) && !isSame(fence))
-    .map((fence) => {
-      const differing = differingParameters(fence, cib).join(', ');
-      const detail = differing && `, with another ${differing}`;
-      return `--fence ${fence.node}: the cluster has ${fenceId(fence.node)} already, which stays as it is${detail}: change it with ${remedyText({ edit: fenceId(fence.node) })}`;
-    });
+  const kept = fences.flatMap((fence) => {
+    const id = fenceId(fence.node);
+    const device = findResource(cib, id);
+    if (!device) return [];
+    const differing = differingParameters(fence, cib).join(', ');
+    if (device.attributes.type === fence.agent && !differing) return [];
+    const detail = differing && `, with another ${differing}`;
+    return `--fence ${fence.node}: the cluster has ${id} already, which stays as it is${detail}: change it with ${remedyText({ edit: id })}`;
+  });
   const planned = plannedFencing(readFencing(cib), fences);
   const unused = planned.nodes.flatMap(({ name }) =>
     unusedDevices(planned, name)

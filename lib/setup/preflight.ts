@@ -93,11 +93,10 @@ const lookMs = 60_000;
 
 type Site = ReturnType<typeof setupQuestions>;
 
-/** Returns the findings that are only warnings. @throws Refusal with those that are problems. */
-function refuseProblems(...findings: readonly (Finding | undefined)[]): Finding[] {
+/** @throws Refusal with those findings that are problems. */
+function refuseProblems(...findings: readonly (Finding | undefined)[]): void {
   const problems = findings.filter(isProblem);
   if (problems.length > 0) throw new Refusal(problems);
-  return findings.filter((one) => one?.remedy !== undefined) as Finding[];
 }
 
 /** Collects problems, so that one refusal names as many as possible. */
@@ -459,9 +458,8 @@ async function hostWarnings(
 async function examineCluster({ site, options, deadline }: Survey) {
   const answer = await site.cluster();
   // Check the release first, since the output of an old crm_mon cannot be parsed.
-  const findings = refuseProblems(
-    releaseFinding(valueIfKnown(await site.pacemakerRelease()), valueIfKnown(answer)?.situation.release),
-  );
+  const release = releaseFinding(valueIfKnown(await site.pacemakerRelease()), valueIfKnown(answer)?.situation.release);
+  refuseProblems(release);
   const found = requiredCluster(answer);
   const corosync = (await site.corosync()) ?? '';
   const unlisted = registeredParameters(found.cib) ? unlistedNodes(found, corosync) : [];
@@ -487,7 +485,7 @@ async function examineCluster({ site, options, deadline }: Survey) {
     unlisted,
     parameters,
     registeredAttach: parameters?.['xcat-shareddata']?.attach as AttachMode | undefined,
-    findings: [...findings, ...safety],
+    findings: [release, ...safety],
     addsLaterResources: [network.name, ...(fences.length > 0 ? [arbiterId] : [])].some((id) => !findResource(cib, id)),
     fencingWarnings: await reviewFencing(cib, fences, { ...options, unlisted }, deadline),
   };

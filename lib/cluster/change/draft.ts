@@ -9,7 +9,7 @@ import { type ClusterAccess, runTool, runToolOk } from '../../pacemaker/access';
 import type { Cib, XmlElement } from '../../pacemaker/cib';
 
 /** Where the CIB is backed up before each change. */
-export const backupDirectory = '/var/lib/xcatha';
+const backupDirectory = '/var/lib/xcatha';
 
 /** A temporary copy of the CIB, which tools can change in any number of steps. */
 export interface Draft {

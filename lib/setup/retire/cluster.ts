@@ -1,12 +1,4 @@
-import {
-  applyPatch,
-  backUpCib,
-  backupDirectory,
-  type Draft,
-  draftPatch,
-  merge,
-  verifyDraft,
-} from '../../cluster/change/draft';
+import { applyPatch, backUpCib, type Draft, draftPatch, merge, verifyDraft } from '../../cluster/change/draft';
 import { startAgain } from '../../cluster/change/resource-settings';
 import { namesAny } from '../../cluster/change/unregister';
 import { shareddata } from '../../cluster/configuration/resources';
@@ -118,7 +110,7 @@ export const unregister: Step<never, Retirement> = {
     const left = allResources.find(({ id, nodes }) => nodes.length > 0 && resourceIds(context).includes(id));
     if (left) throw new Error(`${left.id} has not stopped: see crm_mon -1rf`);
     if (!attachedBy(shareddata.name)) throw new Error(`the management node has left ${context.node}`);
-    say(`the former cluster configuration is in ${backUpCib(cib.text, backupDirectory)}`);
+    say(`the former cluster configuration is in ${backUpCib(cib.text)}`);
     await applyPatch(patch, {});
     await clusterAtRest(settleMs);
   },
