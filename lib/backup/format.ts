@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../host/files/archive';
 import { jsonValue, withFields } from '../host/files/json';
+import { filesIn } from '../host/files/local-file';
 import { textLines } from '../host/files/text-file';
 import type { Versions } from '../site/facts/versions';
 import type { OptionTexts } from '../site/options';
@@ -76,11 +77,7 @@ export function backupName(created: Date): string {
 
 /** The backups in a directory, the newest first. Throws system errors. */
 export function backupsIn(directory: string): string[] {
-  const names = readdirSync(directory).filter((name) => /^xcatha-\d{8}T\d{6}Z$/.test(name));
-  return names
-    .sort()
-    .reverse()
-    .map((name) => join(directory, name));
+  return filesIn(directory, /^xcatha-\d{8}T\d{6}Z$/).reverse();
 }
 
 /** Whether a directory looks like a backup, complete or not. SHA256SUMS is no evidence, since a site may keep its own next to a dump. */

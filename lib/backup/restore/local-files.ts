@@ -4,6 +4,7 @@ import { ensureDirSync, removeSync } from 'fs-extra';
 import { killExtraction, unpack, withScratchDirectory } from '../../host/files/archive';
 import { namesIn } from '../../host/files/local-file';
 import { freeName, isThere } from '../../host/files/paths';
+import { firstFew } from '../../host/lists';
 import { runOk } from '../../host/programs/run';
 import { bytesText, freeSpace } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
@@ -19,6 +20,8 @@ import { changesFor, type FileChanges, installFiles, type ProtectedPaths, rollBa
 const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
 const lookMs = 60_000;
+
+const shortList = (paths: readonly string[]) => firstFew(paths, 50);
 
 interface LocalMemo {
   /** Where the files that were replaced are kept. */
@@ -140,9 +143,4 @@ async function disownUnknownUsers(top: string, context: SetupContext, warn: Step
 function removeStaging(): void {
   killExtraction(staging);
   removeSync(staging);
-}
-
-function shortList(paths: readonly string[]): string {
-  const most = 50;
-  return paths.slice(0, most).join(', ') + (paths.length > most ? ` and ${paths.length - most} more` : '');
 }

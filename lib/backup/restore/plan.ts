@@ -6,7 +6,7 @@ import { planAttributes } from '../../setup/steps/attributes';
 import type { StepId } from '../../site/journal';
 import { needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { isDataUsed, overwriteProblem } from '../../steps/used-data';
-import { standardPaths } from '../../xcat/layout';
+import { isServerPath } from '../../xcat/layout';
 import { copyLocalData, localPathsContext, restoreFiles, restoreOf } from './files';
 import { gapWarnings, listMissing } from './gaps';
 import { startGroup, stopGroup, unrestoredResources } from './group';
@@ -88,10 +88,9 @@ function withSavedKeys(step: Step): Step[] {
 export function restoreWarnings(context: SetupContext): string[] {
   const { node, database, versions } = context;
   const { backup } = restoreOf(context);
-  const server = standardPaths(database).filter((path) => !standardPaths('sqlite').includes(path));
   const own = localPathsContext(context)
     .attachments.map(({ path }) => path)
-    .filter((path) => !server.includes(path));
+    .filter((path) => !isServerPath(path, database));
   const warnings = gapWarnings(restoreOf(context), own, node);
   if (!backup) {
     return [

@@ -10,8 +10,7 @@ import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { links, trialSetting } from '../../setup/steps/activation';
-import { accessAt } from '../../setup/steps/database';
-import { databaseClients } from '../../site/facts/database';
+import { accessAt, clientAddresses } from '../../setup/steps/database';
 import { readOwnTable } from '../../site/facts/own-xcat';
 import { stopServices } from '../../site/local-services';
 import { type SetupContext, type Step, StepPlan } from '../../steps/step';
@@ -80,8 +79,7 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
       }
     }
     progress(`making ${database} listen on ${address.ip}`);
-    const clients = (await databaseClients(deadline)).flatMap(({ addresses }) => addresses);
-    const wanted = accessAt(address.ip, clients);
+    const wanted = accessAt(address.ip, await clientAddresses(deadline));
     await provision.open(wanted, server, deadline);
     await provision.admit(wanted, deadline);
   },

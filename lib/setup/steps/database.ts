@@ -170,8 +170,8 @@ function withoutAccess(database: DatabaseEngine, clients: readonly string[]): Pr
     .catch(() => clients);
 }
 
-async function clientAddresses(): Promise<string[]> {
-  const clients = await databaseClients(Deadline.in(lookMs));
+export async function clientAddresses(deadline = Deadline.in(lookMs)): Promise<string[]> {
+  const clients = await databaseClients(deadline);
   return clients.flatMap(({ addresses }) => addresses);
 }
 
