@@ -9,7 +9,7 @@ import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
-import { isTriggerActive } from '../../host/programs/units';
+import { isActive } from '../../host/programs/units';
 import { leaseWaits } from '../../host/storage/delays';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
@@ -89,7 +89,7 @@ export async function statusFacts({ withBoots = false } = {}) {
     /** What an agent on this node is retrying. */
     retrying: fact(retryUnderWay),
     leaseWaits: fact(leaseWaits),
-    isRetryTimerActive: fact(() => isTriggerActive('xcatha-retry.timer', Deadline.in(statusMs))),
+    isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', Deadline.in(statusMs))),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
       if (!directory) return undefined;

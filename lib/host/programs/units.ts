@@ -42,13 +42,9 @@ export async function stopTrigger(unit: Trigger, deadline: Deadline): Promise<vo
   if (code !== 0 && !timedOut) await systemctl(words, deadline);
 }
 
-export async function isTriggerActive(unit: Trigger, deadline: Deadline): Promise<boolean> {
-  return (await systemctl(['is-active', unit], deadline)).code === 0;
-}
-
-/** Whether systemd reports a unit as active: for units without a process of their own. */
+/** Whether systemd reports a unit as active: for triggers, and other units without a process of their own. */
 export async function isActive(unit: string, deadline: Deadline): Promise<boolean> {
-  return (await systemctl(['is-active', `${unit}.service`], deadline)).stdout.trim() === 'active';
+  return (await systemctl(['is-active', unitName(unit)], deadline)).stdout.trim() === 'active';
 }
 
 /** Returns the units that are active, starting, stopping or waiting for an automatic restart. */

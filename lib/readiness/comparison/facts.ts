@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { jsonValue } from '../../host/files/json';
 import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
-import { isTriggerActive } from '../../host/programs/units';
+import { isActive } from '../../host/programs/units';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { type Answers, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
@@ -61,7 +61,7 @@ export function comparisonQuestions(site: SiteQuestions, deadline: Deadline) {
 async function freshComparison(cluster: Cluster | undefined, tables: TableScope | undefined): Promise<Comparison> {
   if (!cluster) throw new NotApplicable('the nodes report through the cluster, which does not answer');
   const limit = () => Deadline.in(30_000);
-  const timerRuns = await isTriggerActive(compareTimer, limit());
+  const timerRuns = await isActive(compareTimer, limit());
   const compare = async (): Promise<Comparison> => ({
     own: await ownListing({ isFromCheck: true, tables }, Deadline.in(answerMs)),
     others: await readPeers(cluster, currentKey(), limit()),

@@ -3,7 +3,7 @@ import { unpinStorage } from '../../cluster/change/storage-pin';
 import { dropPropertySet } from '../../cluster/property-set';
 import { extraVipsToRecord } from '../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../host/files/original-files';
-import { isTriggerActive, startTrigger, stopTrigger } from '../../host/programs/units';
+import { isActive, startTrigger, stopTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterGuarantees } from '../../pacemaker/fencing/node-state';
@@ -56,7 +56,7 @@ export const join: Step<JoinMemo> = {
     const { joined: _when, ...found } = records.find((record) => record.node === node) ?? {};
     const wanted: unknown = JSON.parse(JSON.stringify(recordOf(context)));
     const isEntered = isDeepStrictEqual(found, wanted) && localSet() === set;
-    const areActive = await Promise.all(timers.map((timer) => isTriggerActive(timer, Deadline.in(limitMs))));
+    const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(limitMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
     if (isEntered && stopped.length === 0)
       return StepPlan.done(`${nodeRecordFile(context.directory, node).path} is up to date`);
