@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { writeStopped } from '../../cluster/change/resource-settings';
 import { groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { remedyText } from '../../cluster/remedy';
@@ -20,12 +21,6 @@ const stopMs = 900_000;
 
 const ownIds = /^xcat-(vip|shareddata|db|services|network|ping|unit)\b|^(fs|drbd)-xcat$/;
 
-function changeRole(...words: string[]): Promise<unknown> {
-  return runToolOk('crm_resource', ['--resource', groupId, '--meta', ...words], {});
-}
-
-const allowStart = () => changeRole('--delete-parameter', 'target-role');
-
 /** Stops the group. Otherwise Pacemaker would keep trying to start it, on partly restored data. */
 export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
   id: 'stop-group',
@@ -40,7 +35,7 @@ export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
   async run({ context: { directory }, memo, note, progress, stop }) {
     await note(memo ?? { wasStopped: stoppedOnPurpose(await queryCib()).includes(groupId) });
     progress(`stopping ${groupId}`);
-    await changeRole('--set-parameter', 'target-role', '--parameter-value', 'Stopped');
+    await writeStopped(groupId, true);
     const deadline = Deadline.in(stopMs);
     const isStopped = async () => (await clusterSituation()).resources.every(({ nodes }) => nodes.length === 0);
     await waitUntil(async () => stop.aborted || (await isStopped()), deadline, 1000);
@@ -53,7 +48,7 @@ export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
 
   async undo({ memo: { wasStopped } }) {
     if (attachedSet()) throw new Error('it stays stopped while incomplete data is attached on this node');
-    if (!wasStopped) await allowStart();
+    if (!wasStopped) await writeStopped(groupId, false);
   },
 };
 
@@ -69,7 +64,7 @@ export const startGroup: Step = {
   async run({ warn }) {
     try {
       for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
-      await allowStart();
+      await writeStopped(groupId, false);
     } catch (error) {
       const commands = [{ cleanup: groupId }, ' and ', { start: groupId }];
       warn(`the data is restored, but ${groupId} is not started: ${messageOf(error)}; run ${remedyText(commands)}`);

@@ -8,6 +8,7 @@ import { groupId } from '../configuration/model';
 import { network, vip } from '../configuration/resources';
 import { registeredParameters } from '../state/group';
 import { changeCib, deleteElements, verifyDraft } from './draft';
+import { writeParameter } from './resource-settings';
 
 /** The main virtual address and its name. */
 export interface MainAddress {
@@ -36,10 +37,7 @@ export async function setMainAddress(
     ...primitives(cib).filter(({ attributes }) => isUnwanted(attributes.id)),
   ];
   await changeCib(cib, access, async (draft) => {
-    const setParameter = (resource: string, name: keyof MainAddress) => {
-      const words = ['--resource', resource, '--set-parameter', name, '--parameter-value', main[name]];
-      return runToolOk('crm_resource', words, draft.access);
-    };
+    const setParameter = (id: string, name: keyof MainAddress) => writeParameter(id, name, main[name], draft.access);
     await deleteElements(outdated, draft.access);
     // Without the parameter hostname, the agent takes the name from /etc/hosts, which is corrected only afterwards.
     const isSame = parameters.ip === main.ip && (parameters.hostname ?? main.hostname) === main.hostname;

@@ -1,12 +1,23 @@
-import { clusterAtRest, runToolOk } from '../../pacemaker/access';
+import { type ClusterAccess, clusterAtRest, runToolOk } from '../../pacemaker/access';
 import { clusterSituation } from '../state/situation';
 
 /** Longer than the stop or the start of any resource, ms. */
 const settleMs = 900_000;
 
+/** Sets a parameter of a resource, or deletes it if `value` is empty. @throws Failure `cluster-refused`. */
+export function writeParameter(id: string, name: string, value: string, access: ClusterAccess, ...flags: string[]) {
+  const change = value ? ['--set-parameter', name, '--parameter-value', value] : ['--delete-parameter', name];
+  return runToolOk('crm_resource', ['--resource', id, ...flags, ...change], access);
+}
+
+/** Sets a resource's target-role to Stopped, or deletes it. @throws Failure `cluster-refused`. */
+export function writeStopped(id: string, isStopped: boolean, access: ClusterAccess = {}, ...flags: string[]) {
+  return writeParameter(id, 'target-role', isStopped ? 'Stopped' : '', access, '--meta', ...flags);
+}
+
 /** Sets a parameter of a registered resource, and waits until the cluster has acted on it. @throws Failure `cluster-refused`. */
 export async function setParameter(resource: string, name: string, value: string): Promise<void> {
-  await runToolOk('crm_resource', ['--resource', resource, '--set-parameter', name, '--parameter-value', value], {});
+  await writeParameter(resource, name, value, {});
   await clusterAtRest(settleMs);
 }
 
@@ -15,12 +26,7 @@ export async function setParameter(resource: string, name: string, value: string
  * change the target-role of a resource's group, if that has one. @throws Failure `cluster-refused`.
  */
 export async function setStopped(resources: readonly string[], isStopped: boolean): Promise<void> {
-  const change = isStopped
-    ? ['--set-parameter', 'target-role', '--parameter-value', 'Stopped']
-    : ['--delete-parameter', 'target-role'];
-  for (const resource of resources) {
-    await runToolOk('crm_resource', ['--resource', resource, '--meta', '--force', ...change], {});
-  }
+  for (const resource of resources) await writeStopped(resource, isStopped, {}, '--force');
   if (resources.length > 0) await clusterAtRest(settleMs);
 }
 

@@ -1,6 +1,6 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access';
+import { type ClusterAccess, queryCib } from '../../pacemaker/access';
 import {
   type Cib,
   constraints,
@@ -21,6 +21,7 @@ import { retiredSharesId } from '../state/retired';
 import { clusterSituation } from '../state/situation';
 import { changeCib, type Draft, deleteElements, merge } from './draft';
 import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
+import { writeStopped } from './resource-settings';
 
 export interface UnregistrationRequest {
   /** If set, the group is stopped first, by this deadline. Otherwise a running group is refused. */
@@ -161,8 +162,7 @@ async function ensureStopped(stopBy: Deadline | undefined, access: ClusterAccess
       `${groupId} runs on ${active.nodes.join(', ')}: stop it first (${remedyText({ stop: groupId })})`,
     );
   }
-  const args = ['--resource', groupId, '--meta', '--set-parameter', 'target-role', '--parameter-value', 'Stopped'];
-  await runToolOk('crm_resource', args, access);
+  await writeStopped(groupId, true, access);
   const hasStopped = async () => (await running({ ...access, deadline: stopBy })).length === 0;
   if (!(await waitUntil(hasStopped, stopBy, 1000)))
     throw new Failure('cluster-wait', `stopping ${groupId}: not in time`);

@@ -1,4 +1,5 @@
 import { changeCib, deleteElements } from '../../cluster/change/draft';
+import { writeStopped } from '../../cluster/change/resource-settings';
 import { namesAny } from '../../cluster/change/unregister';
 import {
   buildResource,
@@ -9,7 +10,7 @@ import {
 } from '../../cluster/configuration/model';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
 import { clusterState } from '../../pacemaker/crm-mon';
 import { drbdResource } from './resource-file';
@@ -77,8 +78,7 @@ export function drbdObjects(cib: Cib): XmlElement[] {
 /** Stops DRBD and its file system on all nodes, then deletes them in one atomic step. @throws Failure `cluster-wait`, `cluster-refused`. */
 export async function unregisterDrbd(stopBy: Deadline): Promise<void> {
   if (drbdObjects(await queryCib()).length === 0) return;
-  const stop = ['--resource', drbdCloneId, '--meta', '--set-parameter', 'target-role', '--parameter-value', 'Stopped'];
-  await runToolOk('crm_resource', stop, {});
+  await writeStopped(drbdCloneId, true);
   const isStopped = async (): Promise<boolean> =>
     (await clusterState()).resources.every(
       ({ id, nodes }) => nodes.length === 0 || ![drbdId, filesystemId].includes(id.replace(/:\d+$/, '')),

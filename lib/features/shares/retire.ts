@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { applyPatch, type Draft, draftPatch } from '../../cluster/change/draft';
+import { writeParameter } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
 import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/followers';
@@ -14,7 +15,7 @@ import { readMounts } from '../../host/storage/mounts';
 import { mountsBelow, mountText, outermost } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
 import { detachOne } from '../../shared-data/stop';
 import { usedPlaces } from '../../site/facts/unshared-paths';
@@ -236,11 +237,7 @@ export function stayingShares({ request }: Retirement, cib: Cib): string[] {
 /** Changes the parameter, which is reloadable, and records that no host has the current data yet. */
 export async function deleteShares(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
   const { registered, others } = context;
-  const staying = stayingShares(context, cib).join(',');
-  const change = staying
-    ? ['--set-parameter', 'shares', '--parameter-value', staying]
-    : ['--delete-parameter', 'shares'];
-  await runToolOk('crm_resource', ['--resource', shareddata.name, ...change], draft.access);
+  await writeParameter(shareddata.name, 'shares', stayingShares(context, cib).join(','), draft.access);
   const outdated = outdatedPaths(cib);
   for (const node of [context.node, ...others]) outdated[node] = [...(outdated[node] ?? []), ...registered.shares];
   await writeOutdated(outdated, draft);
