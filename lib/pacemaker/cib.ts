@@ -91,9 +91,21 @@ export function listedNodes(cib: Cib): XmlElement[] {
   return childrenOf(childOf(cib.configuration, 'nodes'), 'node');
 }
 
+/** A node's permanent attributes, by name. */
+export function permanentAttributes(cib: Cib, node: string): Record<string, string> {
+  const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === node);
+  return entry ? valuesOf(entry, 'instance_attributes') : {};
+}
+
+/** The node_state elements of one node, or of all. They are in the status section, which is a sibling of the configuration. */
+export function nodeStates({ configuration }: Cib, node?: string): XmlElement[] {
+  const states = descendants(configuration.parent ?? configuration, 'node_state');
+  return states.filter(({ attributes }) => node === undefined || attributes.uname === node);
+}
+
 /** The nvpairs of a node's transient and permanent attributes. */
 export function attributesOfNode(cib: Cib, node: string): XmlElement[] {
-  return [...descendants(cib.configuration.parent ?? cib.configuration, 'node_state'), ...listedNodes(cib)]
+  return [...nodeStates(cib), ...listedNodes(cib)]
     .filter(({ attributes }) => attributes.uname === node)
     .flatMap((entry) => descendants(entry, 'instance_attributes'))
     .flatMap((set) => childrenOf(set, 'nvpair'));

@@ -1,7 +1,7 @@
 import { remedy } from '../cluster/remedy';
 import { maskKeys } from '../ocf/secrets';
 import { runTool, runToolOk } from '../pacemaker/access';
-import { type Cib, listedNodes, valuesOf } from '../pacemaker/cib';
+import { type Cib, permanentAttributes } from '../pacemaker/cib';
 import { type Finding, warning } from '../site/finding';
 
 // A drill that has failed on a node is noted in a permanent attribute of that node, which outlasts a reboot and shows on both nodes.
@@ -25,8 +25,7 @@ export async function clearFailedDrill(node: string): Promise<void> {
 }
 
 export function failedDrillFinding(cib: Cib, node: string): Finding | undefined {
-  const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === node);
-  const note = entry && valuesOf(entry, 'instance_attributes')[attribute];
+  const note = permanentAttributes(cib, node)[attribute];
   if (!note) return undefined;
   const clear = ['crm_attribute', ...wordsFor(node), '--delete'].join(' ');
   const advice = remedy`repair that, then repeat the drill: ${{ command: 'xcatha-failover --drill' }}; or, without a drill: ${{ command: clear }}`;

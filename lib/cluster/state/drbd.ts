@@ -3,7 +3,8 @@ import {
   constraints,
   descendants,
   findConstraint,
-  listedNodes,
+  nodeStates,
+  permanentAttributes,
   primitives,
   valuesOf,
   type XmlElement,
@@ -45,17 +46,15 @@ export function fenceConstraint(cib: Cib, { id, resource }: DrbdClone, node: str
     // The handler's option --id-prefix can change the beginning of the id.
     constraints(cib).find(({ attributes }) => attributes.rsc === id && attributes.id?.endsWith(`-${resource}-${id}`));
   const exceptions = constraint ? descendants(constraint, 'expression') : [];
-  const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === node);
-  const own: Record<string, string> = { ...(entry && valuesOf(entry, 'instance_attributes')), '#uname': node };
+  const own: Record<string, string> = { ...permanentAttributes(cib, node), '#uname': node };
   const bans = ({ attributes: { attribute = '', operation, value } }: XmlElement): boolean =>
     operation === 'ne' && own[attribute]?.toLowerCase() !== value?.toLowerCase();
   return exceptions.length > 0 && exceptions.every(bans) ? constraint?.attributes.id : undefined;
 }
 
 /** The node attribute by which the agent has declared a node's copy fit for promotion, if it has. */
-export function promotionScore({ configuration }: Cib, { primitive }: DrbdClone, node: string): XmlElement | undefined {
-  return descendants(configuration.parent ?? configuration, 'node_state')
-    .filter(({ attributes }) => attributes.uname === node)
+export function promotionScore(cib: Cib, { primitive }: DrbdClone, node: string): XmlElement | undefined {
+  return nodeStates(cib, node)
     .flatMap((state) => descendants(state, 'nvpair'))
     .find(
       ({ attributes }) => attributes.name === `master-${primitive.attributes.id}` && !attributes.value?.startsWith('-'),

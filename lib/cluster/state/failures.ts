@@ -1,9 +1,9 @@
 import { durationMs } from '../../ocf/duration';
 import { ReturnCode } from '../../ocf/return-codes';
-import { type Cib, descendants, findResource } from '../../pacemaker/cib';
+import { type Cib, descendants, findResource, nodeStates } from '../../pacemaker/cib';
 import { type ClusterAction, monitorOfAttribute } from '../../pacemaker/deferred-degraded';
 import { storageIds } from './dependencies';
-import { isFailureOutdated, nodeStates, operations } from './history';
+import { isFailureOutdated, operations } from './history';
 import type { FailedAction, Situation } from './situation';
 
 type GroupState = { readonly cib: Cib; readonly situation: Situation };

@@ -1,4 +1,4 @@
-import { type Cib, childrenOf, descendants, type XmlElement } from '../../pacemaker/cib';
+import { type Cib, childrenOf, descendants, nodeStates, type XmlElement } from '../../pacemaker/cib';
 import { groupResources } from '../configuration/resources';
 
 /** One operation on a resource on a node. The CIB records only the latest of each kind. */
@@ -39,11 +39,6 @@ function allOperations(cib: Cib): OperationRecord[] {
       ),
     ),
   );
-}
-
-/** Returns the node_state elements of the status section, which is a sibling of the configuration. */
-export function nodeStates({ configuration }: Cib): XmlElement[] {
-  return configuration.parent ? descendants(configuration.parent, 'node_state') : [];
 }
 
 /** PCMK_OCF_UNKNOWN: the operation was begun, its result is not known yet. */

@@ -1,7 +1,7 @@
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../access';
-import { childrenOf, descendants } from '../cib';
+import { childrenOf, nodeStates } from '../cib';
 import { readFencing } from './topology';
 
 // If the CIB manager restarts just as another node dies, that node's state is lost, and recreated as "expected down". The scheduler takes it
@@ -18,9 +18,7 @@ export async function fenceIfForgotten(
   announce: () => void,
 ): Promise<'fenced' | 'failed' | undefined> {
   const cib = await queryCib({ deadline }).catch(() => undefined);
-  if (!cib?.configuration.parent) return undefined;
-  const states = descendants(cib.configuration.parent, 'node_state');
-  if (states.some((state) => state.attributes.uname === node && childrenOf(state, 'lrm').length > 0)) return undefined;
+  if (!cib || nodeStates(cib, node).some((state) => childrenOf(state, 'lrm').length > 0)) return undefined;
   const { reboots, timeoutMs } = readFencing(cib);
   announce();
   const args = [reboots ? '--reboot' : '--fence', node, '--timeout', String(Math.ceil(timeoutMs / 1000))];

@@ -7,8 +7,7 @@ import {
   clusterNodes,
   clusterProperty,
   descendants,
-  listedNodes,
-  valuesOf,
+  permanentAttributes,
   type XmlElement,
 } from '../cib';
 import { actsOnTarget, type Device, fencingProperty, isSameNode, type KnownTraits, readDevices } from './devices';
@@ -58,9 +57,7 @@ export interface FencedNode {
 
 export function readFencing(cib: Cib, traits: KnownTraits = {}): Fencing {
   const nodes = allNodes(cib).map((name): FencedNode => {
-    const entry = listedNodes(cib).find(({ attributes }) => attributes.uname === name);
-    const attributes = entry ? valuesOf(entry, 'instance_attributes') : {};
-    return { name, isClusterNode: clusterNodes(cib).includes(name), attributes };
+    return { name, isClusterNode: clusterNodes(cib).includes(name), attributes: permanentAttributes(cib, name) };
   });
   const levels = levelElements(cib)
     .map(readLevel)

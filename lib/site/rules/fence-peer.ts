@@ -1,11 +1,10 @@
-import { nodeStates } from '../../cluster/state/history';
 import {
   type CrmHandler,
   callsFenceHandler,
   type DrbdConfiguration,
   fenceHandlers,
 } from '../../host/storage/drbd-configuration';
-import { type Cib, fencingState, findResource } from '../../pacemaker/cib';
+import { type Cib, fencingState, findResource, nodeStates } from '../../pacemaker/cib';
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { type Finding, isProblem, problem, warning } from '../finding';

@@ -3,7 +3,7 @@ import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
 import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
 import { drbdClones, promotionScore } from '../../cluster/state/drbd';
 import { moveConstraints } from '../../cluster/state/group';
-import { failCounts, nodeStates } from '../../cluster/state/history';
+import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
 import { ReturnCode } from '../../ocf/return-codes';
 import {
@@ -14,6 +14,7 @@ import {
   findConstraint,
   isFalse,
   isTrue,
+  nodeStates,
   primitives,
   propertyEntry,
   type XmlElement,
@@ -48,9 +49,7 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
   const failed = [...failCounts(cib), ...situation.failures.filter(({ code }) => code !== ReturnCode.degraded)].flatMap(
     (one) => (one.node === node ? [withoutInstance(one.resource)] : []),
   );
-  const history = nodeStates(cib)
-    .filter(({ attributes }) => attributes.uname === node)
-    .flatMap((state) => descendants(state, 'lrm_resource'));
+  const history = nodeStates(cib, node).flatMap((state) => descendants(state, 'lrm_resource'));
   const recordsOf = (id: string) => [
     ...history.filter(({ attributes }) => withoutInstance(attributes.id ?? '') === id),
     ...attributesOfNode(cib, node).filter(({ attributes }) => attributes.name?.split(/[#:]/)[0] === `fail-count-${id}`),
