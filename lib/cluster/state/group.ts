@@ -87,8 +87,8 @@ export function moveConstraints(cib: Cib): MoveConstraint[] {
 }
 
 /** Those whose lifetime has not passed. The others stay in the CIB, without effect. */
-export function movesInEffect(cib: Cib, now = Date.now() / 1000): MoveConstraint[] {
-  return moveConstraints(cib).filter(({ ends }) => ends === undefined || ends >= now);
+export function movesInEffect(cib: Cib): MoveConstraint[] {
+  return moveConstraints(cib).filter(({ ends }) => ends === undefined || ends >= Date.now() / 1000);
 }
 
 /** Parses a move constraint. One with a lifetime names its node in a rule, next to the expiry date. */

@@ -64,7 +64,7 @@ export function firstNameserver(ip: string, path = resolvFile): NameSetting {
 }
 
 /** Host names are looked up in files before DNS, and not through systemd-resolved, which does not know the virtual address. */
-export function filesBeforeDns(path = nsswitchFile): NameSetting {
+export function filesBeforeDns(): NameSetting {
   const usual = 'hosts: files dns';
   const edited = (text: string | undefined) => {
     if (text !== undefined && filesComeFirst(text)) return text;
@@ -73,7 +73,7 @@ export function filesBeforeDns(path = nsswitchFile): NameSetting {
     const line = own.trimEnd().replace(/\bresolve\b(?:\s*\[.*?\])?(.*?)(?:\s+dns\b|$)/, 'dns$1');
     return withLineReplaced(text, owner, hostsLine, filesComeFirst(line) ? line : usual);
   };
-  return { where: path, what: usual, edited, present: filesComeFirst };
+  return { where: nsswitchFile, what: usual, edited, present: filesComeFirst };
 }
 
 /** The edit that adds a line to the block, unless the setting is present. */
