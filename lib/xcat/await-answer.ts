@@ -1,5 +1,5 @@
 import { hasThreadIn } from '../host/programs/processes';
-import { endStandstill, measuredLoad, noteStandstill } from '../host/standstill';
+import { endStandstill, measuredLoad, noteStandstill, runningAction } from '../host/standstill';
 import { Deadline, raceTimeout } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
@@ -26,6 +26,8 @@ interface Daemon {
 const sampleMs = 1000;
 /** Only work in this many samples in a row counts: an idle daemon also wakes up now and then, and so do our requests wake it. */
 const sustainedSamples = 3;
+/** A command restarts nothing, and may have many requests. After a standstill this long, it reports that the daemon has not answered. */
+const commandSeconds = 30;
 const pending = Symbol();
 
 /**
@@ -51,8 +53,10 @@ export async function awaitAnswer<T>(
     const { progress, isWorking, backlog } = sample();
     if (isWorking || isStorageWaiting()) endStandstill(name);
     const { seconds, isTooLong } = noteStandstill(name, progress);
-    const isHung = isTooLong && quietSamples > sustainedSamples + 1;
-    if (!isHung && deadline.remaining() >= 1) continue;
+    const isQuiet = quietSamples > sustainedSamples + 1;
+    const isHung = isQuiet && isTooLong;
+    const isPointless = isQuiet && !runningAction() && seconds >= commandSeconds;
+    if (!isHung && !isPointless && deadline.remaining() >= 1) continue;
     over.abort();
     const measured = [backlog ?? [], measuredLoad()].flat().join('; ');
     if (isHung)

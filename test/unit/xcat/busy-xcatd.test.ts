@@ -10,6 +10,7 @@ const [main, worker, server, client] = [1, 2, 3, 4];
 function silentXcatd(t: Test, changes = {}) {
   const world = {
     requests: (_second: number) => [...Array(11).keys()].map((index) => 100 + index),
+    isCommand: false,
     isPolling: false,
     isBlocked: (_second: number) => false,
     work: (_pid: number, _second: number) => 0,
@@ -42,15 +43,21 @@ function silentXcatd(t: Test, changes = {}) {
     await wait(ms / 1000 + world.stallMs(second()) / 1000);
     return Promise.race([work, new Promise((resolve) => setImmediate(resolve, late))]);
   };
-  const { databaseInUse } = t.mockRequire('../../../lib/xcat/client', {
-    '../../../lib/ocf/deadline': { ...deadlines, raceTimeout },
-    '../../../lib/host/programs/run': { run, failureCause: () => 'refused', failureText: () => 'refused' },
+  const standstill = t.mockRequire('../../../lib/host/standstill', {
     '../../../lib/host/run-state': {
       recall: (name) => state.get(name),
       remember: (name, value) => state.set(name, value),
       forget: (name) => state.delete(name),
     },
     '../../../lib/host/clock': { uptimeSeconds: second },
+  });
+  const { databaseInUse } = t.mockRequire('../../../lib/xcat/client', {
+    '../../../lib/ocf/deadline': { ...deadlines, raceTimeout },
+    '../../../lib/host/programs/run': { run, failureCause: () => 'refused', failureText: () => 'refused' },
+    '../../../lib/host/standstill': {
+      ...standstill,
+      runningAction: () => (world.isCommand ? undefined : { name: 'monitor' }),
+    },
     '../../../lib/xcat/attached': {
       attachedSet: () => undefined,
       isStorageWaiting: () => world.isStorageWaiting(second()),
@@ -80,7 +87,7 @@ function silentXcatd(t: Test, changes = {}) {
     }
     return undefined;
   };
-  return { ask, hungAt, wait };
+  return { ask, hungAt, wait, second };
 }
 
 const blocked = { isBlocked: () => true };
@@ -195,4 +202,15 @@ test("a connection that ends after xcatd's limit for a handshake is tried again,
       t.match(await silentXcatd(t, { answer }).ask(), expected);
     });
   }
+});
+
+test('a command waits once for an xcatd that stands still, and does not call it hung', async (t) => {
+  const { ask, second } = silentXcatd(t, { ...blocked, isCommand: true });
+  t.match([await ask(300), second()], [{ id: 'xcatd-busy' }, 31]);
+  t.match([await ask(300), second()], [{ id: 'xcatd-busy' }, 36]);
+});
+
+test('a command waits until its deadline for an xcatd that works', async (t) => {
+  const { ask, second } = silentXcatd(t, { ...busyServer, isCommand: true });
+  t.match([await ask(300), second()], [{ id: 'xcatd-busy' }, 300]);
 });
