@@ -158,6 +158,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 /** Needs only the local disk and the mount table. If the storage is unreachable, the owner record is left unchanged. */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/stop.js');
+  const { releaseDisk } = await import('../lib/shared-data/disk.js');
   const { deadline, log } = context;
   const known = attachedBy(context.instance);
   const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
@@ -175,8 +176,10 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
   const all = [...attachments, ...configured.filter((own) => !taken.some((other) => other.path === own.path))];
   await steps.detachPaths(all, deadline.reserving(7000), log);
   steps.requireDetached(all);
-  const isLast = !others.some((set) => set.directory === directory);
-  if (isLast) await steps.release(directory, values.database, known, context);
+  if (!others.some((set) => set.directory === directory)) {
+    await releaseDisk(directory, all, context);
+    await steps.release(directory, values.database, known, context);
+  }
   forgetAttached(context.instance);
 }
 

@@ -1,36 +1,49 @@
+import { resolve } from 'node:path';
+import { isBelow } from '../host/files/paths';
+import type { Attachment } from '../host/storage/attachment';
 import { exclusiveDisk } from '../host/storage/disk-holders';
+import { type Mount, pathBehindLinks, readMounts } from '../host/storage/mounts';
 import { freeDisk } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
-import { filesystemResources } from '../pacemaker/cib';
+import { type Cib, descendants, valuesOf } from '../pacemaker/cib';
 import { simulate } from '../pacemaker/scheduler';
-import type { AttachedSet } from '../xcat/attached';
+import { attachedBy } from '../xcat/attached';
 
 // The Filesystem resource unmounts the disk after this agent's stop, and reports success even if another mount namespace still has it.
 
 /** Lets that unmount free a disk that only one node may mount. @throws Failure `path-busy` as freeDisk. */
-export async function releaseDisk(
-  directory: string,
-  known: AttachedSet | undefined,
-  context: ActionContext,
-): Promise<void> {
-  const disk = exclusiveDisk(directory);
+export async function releaseDisk(directory: string, detached: Attachment[], context: ActionContext): Promise<void> {
+  const { deadline, instance, isTrial, log } = context;
+  const home = exclusiveDisk(directory);
+  if (!home) return;
+  const hasResource = async () => mountersOf(home, await queryCib({ deadline: deadline.within(5000) })).length > 0;
   // Without the storage, the directory lies on a local file system such as /var. After a failed start, nothing is on record.
-  const isShared = known
-    ? known.attachments.some(({ device }) => device === disk?.device)
-    : disk?.mountPoint === directory;
-  if (!disk || !isShared) return;
-  await freeDisk(disk, () => diskStays(directory, context), context.deadline.reserving(4000), context.log.warning);
+  const isShared =
+    attachedBy(instance)?.attachments.some(({ device }) => device === home.device) ??
+    (home.mountPoint === pathBehindLinks(readMounts(), directory) || (await hasResource().catch(() => false)));
+  const paths = detached.map(({ path }) => path);
+  const stays = async () => isTrial || diskStays(home, context);
+  if (isShared) await freeDisk(paths, stays, { home, deadline: deadline.reserving(4000), say: log.warning });
+}
+
+/** The ids of the Filesystem resources whose stop unmounts the disk. */
+function mountersOf({ mountPoint }: Mount, { configuration }: Cib): string[] {
+  return descendants(configuration, 'primitive').flatMap((one) => {
+    const { directory } = valuesOf(one, 'instance_attributes');
+    if (one.attributes.type !== 'Filesystem' || !directory) return [];
+    return isBelow(mountPoint, [resolve(pathBehindLinks(readMounts(), directory))]) ? (one.attributes.id ?? []) : [];
+  });
 }
 
 /** Asks the scheduler whether the disk stays on this node. If no Filesystem resource mounts it, it is taken to follow this resource. */
-async function diskStays(directory: string, { node, instance, deadline, log }: ActionContext): Promise<boolean> {
+async function diskStays(disk: Mount, { node, instance, deadline, log }: ActionContext): Promise<boolean> {
   if (node === undefined) return false;
   try {
     const limit = deadline.within(deadline.remaining() / 2);
     const cib = await queryCib({ deadline: limit });
-    const mounters = filesystemResources(cib, directory).map(({ attributes }) => attributes.id);
+    const mounters = mountersOf(disk, cib);
     const { resources } = await simulate(cib, {}, limit);
     const staysHere = (id?: string) => resources.some((one) => one.id === id && one.nodes.includes(node));
     return mounters.length > 0 ? mounters.every(staysHere) : staysHere(instance);

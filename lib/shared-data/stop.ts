@@ -10,7 +10,6 @@ import type { Log } from '../ocf/log';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { type AttachedSet, attachedBy, rememberAttached } from '../xcat/attached';
 import type { DatabaseEngine } from '../xcat/layout';
-import { releaseDisk } from './disk';
 import { hasPendingWrites, notePendingWrites, reportRelease } from './flush-report';
 import { claimantFor, releaseOwnership, requireOwnership } from './owner';
 import { drawOnReserve } from './reserve';
@@ -78,7 +77,7 @@ export function requireDetached(attachments: readonly Attachment[]): void {
 
 /**
  * Leaves the storage to the next owner. A released record tells it that all is written. Where the record cannot be released, this node
- * reports that later. @throws Failure `path-busy` as releaseDisk.
+ * reports that later.
  */
 export async function release(
   directory: string,
@@ -87,7 +86,6 @@ export async function release(
   context: ActionContext,
 ): Promise<void> {
   const { node, deadline, log } = context;
-  await releaseDisk(directory, known, context);
   // Outside of a cluster nobody waits for a report.
   const isInCluster = () => node !== undefined && pacemakerRuns();
   let hangs = false;

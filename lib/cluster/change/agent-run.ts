@@ -15,7 +15,7 @@ export interface AgentEnvironment {
   /** This node's name in the cluster, if known. */
   readonly node: string | undefined;
   /** Set by the set-up, which alone may start the agents on an unfinished data set. */
-  readonly isTrial?: true;
+  readonly isTrial?: boolean;
   /** Parameter values, by resource and parameter name. */
   readonly parameters: Record<string, Record<string, string>>;
 }

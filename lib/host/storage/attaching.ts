@@ -187,7 +187,7 @@ async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Sa
   const home = mountAt(mounts, path) ?? mountOf(mounts, pathBehindLinks(mounts, source));
   if (home === undefined || strayMounts(attachment, mounts).length === 0) return;
   // Half of the time is left for the path itself.
-  await unmountAll(strayMounts(attachment), home, deadline.within(deadline.remaining() / 2), say);
+  await unmountAll(strayMounts(attachment), { home, deadline: deadline.within(deadline.remaining() / 2), say });
 }
 
 /**
@@ -232,7 +232,7 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
   // A lazy unmount works on hung storage too.
   if (problem !== '') problem = await tried('--lazy');
   if (problem !== '') throw busy(path, problem);
-  if (hasMounts && mount) await unmountCopies([mount], mount, deadline, say);
+  if (hasMounts && mount) await unmountCopies([mount], { home: mount, deadline, say });
 }
 
 function busy(path: string, problem: string): Failure {

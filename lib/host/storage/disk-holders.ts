@@ -1,14 +1,16 @@
-import { join, relative } from 'node:path';
+import { existsSync } from 'node:fs';
+import { isAbsolute, join, normalize, relative } from 'node:path';
 import { attempt } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
 import { readLocalFile } from '../files/local-file';
-import { isBelow } from '../files/paths';
-import { processesUsing, programName } from '../programs/processes';
+import { decodeOctalEscapes, isBelow } from '../files/paths';
+import { allProcesses, mappedFiles, processesUsing, programName } from '../programs/processes';
+import { ownDropIns } from '../programs/unit-definition';
 import { isSingleNodeFileSystem, type Mount, mountOf, ownFileSystem, pathBehindLinks, readMounts } from './mounts';
 import { type Namespace, otherNamespaces, procLink, threadOf } from './namespaces';
 import { childrenOf, isCovered, parentOf } from './submounts';
 
-// Which other mount namespaces would keep a disk mounted after the host has unmounted it.
+// Which mounts would keep a disk in use after the host has unmounted it: those in other mount namespaces, and overlays with a layer on it.
 //
 // The kernel cannot be asked in time, because the Filesystem resource unmounts the disk after our last stop. So every mount of the disk
 // counts, unless the unmount is certain to reach it. conformance/disk-release has the kernel judge that rule on random layouts.
@@ -29,22 +31,31 @@ export function exclusiveDisk(directory: string): Mount | undefined {
   return home && isSingleNodeFileSystem(home) && !ownFileSystem(readMounts(), path) ? home : undefined;
 }
 
-export async function diskHolders(disk: Mount): Promise<Holder[]> {
+/**
+ * An overlay has only the names that its layers had when it was mounted. So `paths` says where the disk has been attached, and `overlays`
+ * collects those that were found, for a later call after the mounts that gave them away are gone.
+ */
+export async function diskHolders(disk: Mount, paths: string[] = [], overlays = new Set<string>()): Promise<Holder[]> {
   const namespaces = await otherNamespaces();
   const ours = readMounts();
   const all = [...ours, ...namespaces.flatMap(({ mounts }) => mounts)];
   const isOfDisk = ({ device, root }: Mount) =>
     device === disk.device && (disk.root === '/' || isBelow(root, [disk.root]));
+  const isHeldOverlay = ({ device, overlay }: Mount) => overlays.has(`${device} ${overlay}`);
+  for (const { mounts } of [{ mounts: ours }, ...namespaces]) {
+    for (const { device, overlay } of mounts) {
+      if (overlay === undefined) continue;
+      const places = [...ours, ...mounts].filter((one) => isOfDisk(one) || isHeldOverlay(one));
+      const names = [...paths, ...places.map(({ mountPoint }) => mountPoint)];
+      if (layersOf(overlay).some((layer) => isBelow(normalize(layer), names))) overlays.add(`${device} ${overlay}`);
+    }
+  }
+  const masterOf = ({ master }: Mount) => (master ? all.find(({ peerGroup }) => peerGroup === master) : undefined);
   const receives = (mount: Mount | undefined, group: string): boolean =>
-    mount?.peerGroup === group ||
-    mount?.master === group ||
-    (mount?.master !== undefined &&
-      receives(
-        all.find(({ peerGroup }) => peerGroup === mount.master),
-        group,
-      ));
+    mount !== undefined && (mount.peerGroup === group || mount.master === group || receives(masterOf(mount), group));
 
-  return namespaces.flatMap((namespace) => {
+  const host: Namespace = { route: [], pids: [], pins: [], mounts: ours };
+  return [host, ...namespaces].flatMap((namespace) => {
     const { mounts: theirs, pids, route } = namespace;
     // An unmount passes from its parent mount to that one's peers and slaves. It takes what is mounted at the same directory there, unless
     // something stays mounted in it.
@@ -55,10 +66,16 @@ export async function diskHolders(disk: Mount): Promise<Holder[]> {
       });
       return original ? childrenOf(theirs, copy).flatMap((child) => leftOf(child, childrenOf(ours, original))) : [copy];
     };
-    const kept = theirs.filter(isOfDisk).flatMap((copy) => leftOf(copy, ours.filter(isOfDisk)));
+    const copies = namespace === host ? [] : theirs.filter(isOfDisk);
+    const kept = [...copies.flatMap((copy) => leftOf(copy, ours.filter(isOfDisk))), ...theirs.filter(isHeldOverlay)];
     if (kept.length === 0) return [];
-    const users = () => processesUsing(kept.map(({ mountPoint }) => mountPoint)).filter((pid) => pids.includes(pid));
-    const isLocked = kept.some((mount) => isCovered(theirs, mount)) || !isInOurUserNamespace(threadOf(route));
+    const points = kept.map(({ mountPoint }) => mountPoint);
+    const users = () => {
+      const members = namespace === host ? allProcesses().filter((pid) => isInOur('mnt', pid)) : [...new Set(pids)];
+      const working = processesUsing(points);
+      return members.filter((pid) => working.includes(pid) || mappedFiles(pid).some((file) => isBelow(file, points)));
+    };
+    const isLocked = kept.some((mount) => isCovered(theirs, mount)) || !isInOur('user', threadOf(route));
     return { ...namespace, kept, users, isLocked };
   });
 }
@@ -69,17 +86,28 @@ function placeOf(mounts: readonly Mount[], mount: Mount): string | undefined {
   return parent && join(parent.root, relative(parent.mountPoint, mount.mountPoint));
 }
 
-export function isInOurUserNamespace(process: number | string | undefined): boolean {
-  return process !== undefined && procLink(`${process}/ns/user`) === procLink('self/ns/user');
+/** The directories in the options of an overlay, each also with its links resolved. */
+function layersOf(options: string): string[] {
+  const lists = options.match(/(?<=(?:lower|upper|data)dir\+?=)[^,]*/g) ?? [];
+  const layers = lists.flatMap((list) => decodeOctalEscapes(list).split(':')).filter(isAbsolute);
+  return layers.flatMap((layer) => [layer, attempt(() => pathBehindLinks(readMounts(), layer)) ?? layer]);
+}
+
+export function isInOur(namespace: 'mnt' | 'user', process: number | string | undefined): boolean {
+  return process !== undefined && procLink(`${process}/ns/${namespace}`) === procLink(`self/ns/${namespace}`);
 }
 
 /** Names the processes that may be ended when the disk of a directory leaves this node, because their mounts of it cannot be unmounted. */
 export async function endangeredProcesses(directory: string): Promise<string[]> {
   const disk = exclusiveDisk(directory);
   const holders = disk ? await diskHolders(disk) : [];
-  // The services of the management node have sandboxes too, and are stopped first.
-  const isService = (pid: number) =>
-    /:\/system\.slice\/.*\.service$/m.test(attempt(() => readLocalFile(`/proc/${pid}/cgroup`)) ?? '');
-  const pids = holders.flatMap((one) => (one.isLocked ? one.pids : one.users().filter((pid) => !isService(pid))));
-  return [...new Set(pids)].map((pid) => `${printable(programName(pid))} (${pid})`);
+  const pids = new Set(holders.flatMap(({ isLocked, pids, users }) => [...(isLocked ? pids : []), ...users()]));
+  return [...pids].filter((pid) => !isStoppedFirst(pid)).map((pid) => `${printable(programName(pid))} (${pid})`);
+}
+
+/** Whether a process is of a service that the cluster stops. Our agents and Pacemaker each give those a drop-in. */
+function isStoppedFirst(pid: number): boolean {
+  const groups = attempt(() => readLocalFile(`/proc/${pid}/cgroup`)) ?? '';
+  const unit = /:\/system\.slice\/.*?([^/]+\.service)/.exec(groups)?.[1];
+  return [ownDropIns.runtime, '50-pacemaker.conf'].some((name) => existsSync(`/run/systemd/system/${unit}.d/${name}`));
 }

@@ -19,6 +19,8 @@ export interface Mount {
   readonly peerGroup?: string;
   /** The peer group that it is a slave of. */
   readonly master?: string;
+  /** The options of an overlay, which name its layers. */
+  readonly overlay?: string;
 }
 
 let lastRead: readonly Mount[] | undefined;
@@ -52,7 +54,7 @@ export function parseMounts(text: string): Mount[] {
           .find((field) => field.startsWith(name))
           ?.slice(name.length);
       const [peerGroup, master] = [tag('shared:'), tag('master:')];
-      const [type = '', source = ''] = fields.slice(dash + 1);
+      const [type = '', source = '', options = ''] = fields.slice(dash + 1);
       // NFS always gives / as the root, and the directory as part of the source.
       const directory = isNfs(type) ? source.replace(/^.*?:(?=\/)/, '').replace(/(.)\/+$/, '$1') : root;
       return {
@@ -65,6 +67,7 @@ export function parseMounts(text: string): Mount[] {
         source,
         ...(peerGroup && { peerGroup }),
         ...(master && { master }),
+        ...(type === 'overlay' && { overlay: options }),
       };
     });
 }

@@ -58,7 +58,7 @@ export function procLink(name: string): string {
 
 /** The thread, as a path in /proc, by which a route enters its namespace; undefined if that has no process. */
 export function threadOf(route: Route): string | undefined {
-  return /^\/proc\/(.*)\/ns\/mnt$/.exec(route.at(-1) ?? '')?.[1];
+  return /^\/proc\/(.*)\/ns\/mnt$/.exec(route.at(-1) ?? '/proc/self/ns/mnt')?.[1];
 }
 
 /** The mount table lists only what is below the root of its process. */

@@ -1,12 +1,12 @@
-import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { ancestors, hasEnded, hasThreadIn, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
 import { stallTimeoutMs } from '../standstill';
-import { diskHolders, type Holder, isInOurUserNamespace } from './disk-holders';
+import { diskHolders, type Holder, isInOur } from './disk-holders';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
-import { mountsIn, type Namespace, otherNamespaces, type Route, through } from './namespaces';
+import { mountsIn, otherNamespaces, type Route, through } from './namespaces';
 import { hasStorageStalled, rememberStuckChild } from './stuck-child';
 import { childrenOf, isReachable, mountText, outermost, treeOf } from './submounts';
 
@@ -19,14 +19,23 @@ import { childrenOf, isReachable, mountText, outermost, treeOf } from './submoun
 /** Receives messages for the administrator. */
 export type Say = (text: string) => void;
 
+/** What all unmounts of a stop have in common. `home` is the shared file system. */
+type Job = { readonly home: Mount; readonly deadline: Deadline; readonly say: Say };
+
 /** How long a step may take once the storage is known to hang, ms. */
 const hungLimitMs = 5000;
 /** How long a process may take to end after SIGTERM, apart from the time for which it waits for the storage, ms. */
 const endingMs = 3000;
+/** How long an ended process has to stay away, ms. It lies between the usual delays of supervisors, 5 s and 10 s. */
+export const returnMs = 7000;
 /** Acts on the path as given, without looking at a file system that may hang, and without helper programs. */
 const plainly = ['--no-canonicalize', '--internal-only', '--no-mtab'];
 
 let hasWaitedInVain = false;
+/** Until when a supervisor is expected to restart what this action has ended. */
+let restarts = Deadline.in(0);
+/** The holders that each round has had to remove. A stop that has failed is tried once more, and must not forget them. */
+const rounds: Holder[][] = [];
 
 /** The limit of a step that may be blocked on the storage. It outlasts a pause, and leaves time for the steps after it. */
 function patience(deadline: Deadline): Deadline {
@@ -50,24 +59,19 @@ export async function runPatiently(
   return result;
 }
 
-/** Unmounts these mounts, and their copies. `home` is the shared file system. Failures are only logged: the caller looks at what is left. */
-export async function unmountAll(mounts: readonly Mount[], home: Mount, deadline: Deadline, say: Say): Promise<void> {
+/** Unmounts these mounts, and their copies. Failures are only logged: the caller looks at what is left. */
+export async function unmountAll(mounts: readonly Mount[], job: Job): Promise<void> {
+  const { home, deadline, say } = job;
   for (const top of outermost(mounts)) {
     say(`unmounting ${mountText(top)}: it is mounted in the shared data`);
     if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, deadline, say);
   }
-  if (await unmountIn({ route: [], mounts: readMounts() }, mounts, home, deadline, say))
-    await unmountCopies(mounts, home, deadline, say);
+  if (await unmountIn([], readMounts(), mounts, job)) await unmountCopies(mounts, job);
 }
 
 /** Unmounts these mounts of a namespace with all that is mounted in them. Returns false if an unmount hangs. */
-async function unmountIn(
-  { route, mounts: before }: Pick<Namespace, 'route' | 'mounts'>,
-  tops: readonly Mount[],
-  home: Mount,
-  deadline: Deadline,
-  say: Say,
-): Promise<boolean> {
+async function unmountIn(route: Route, before: readonly Mount[], tops: readonly Mount[], job: Job): Promise<boolean> {
+  const { home, deadline, say } = job;
   const left = new Set(tops.flatMap((top) => treeOf(before, top)).map(({ id }) => id));
   while (left.size > 0 && !deadline.passed()) {
     const mounts = await mountsIn(route);
@@ -79,7 +83,7 @@ async function unmountIn(
     let result = tree.length > 1 ? await makePrivate(path, deadline, route) : undefined;
     if (!result || result.code === 0) {
       // --recursive would need the mount table, which a program with the host's root cannot see.
-      if (usesDisk && !(await unmountIn({ route, mounts }, childrenOf(mounts, top), home, deadline, say))) return false;
+      if (usesDisk && !(await unmountIn(route, mounts, childrenOf(mounts, top), job))) return false;
       result = await runPatiently(['umount', ...plainly, ...(usesDisk ? [] : ['--lazy']), path], deadline, route);
     }
     if (result.code !== 0) say(`${top.mountPoint} stays mounted: ${failureText(result)}`);
@@ -97,64 +101,62 @@ function mayUseDisk(tree: readonly Mount[], home: Mount): boolean {
 }
 
 /** Unmounts the copies of these mounts in the namespaces that have the host's root, unlike containers. Failures are only logged. */
-export async function unmountCopies(
-  originals: readonly Mount[],
-  home: Mount,
-  deadline: Deadline,
-  say: Say,
-): Promise<void> {
+export async function unmountCopies(originals: readonly Mount[], job: Job): Promise<void> {
   const isCopy = (mount: Mount) =>
     originals.some(({ mountPoint, device }) => mountPoint === mount.mountPoint && device === mount.device);
-  for (const namespace of await otherNamespaces()) {
-    const { mounts } = namespace;
+  for (const { route, mounts } of await otherNamespaces()) {
     if (mountAt(mounts, '/')?.device === mountAt(readMounts(), '/')?.device)
-      await unmountIn(namespace, mounts.filter(isCopy), home, deadline, say);
+      await unmountIn(route, mounts, mounts.filter(isCopy), job);
   }
 }
 
 /**
- * Makes sure that no other mount namespace keeps a disk mounted once this node has unmounted it. Processes are ended only where unmounting
- * fails, and only if the disk leaves this node. @throws Failure `path-busy`.
+ * Makes sure that nothing keeps a disk in use once this node has unmounted it. `paths` are where it was attached. Processes are ended only
+ * where unmounting fails, and only if the disk leaves this node. @throws Failure `path-busy`.
  */
-export async function freeDisk(
-  disk: Mount,
-  stays: () => Promise<boolean>,
-  deadline: Deadline,
-  say: Say,
-): Promise<void> {
-  let holders = await diskHolders(disk);
+export async function freeDisk(paths: string[], stays: () => Promise<boolean>, job: Job): Promise<void> {
+  const { home: disk, deadline, say } = job;
+  const overlays = new Set<string>();
+  let holders = await diskHolders(disk, paths, overlays);
   const unmountWhere = async (isChosen: (holder: Holder) => boolean) => {
     for (const holder of holders.filter(isChosen)) {
       say(`unmounting ${holderText(holder)}`);
-      await unmountIn(holder, holder.kept, disk, deadline, say);
+      await unmountIn(holder.route, holder.mounts, holder.kept, job);
     }
-    holders = await diskHolders(disk);
+    holders = await diskHolders(disk, paths, overlays);
   };
   const end = (pids: () => number[]) => endProcesses(pids, disk.source, deadline, say);
+  const isFree = () => holders.length === 0 && restarts.passed();
   if (holders.length > 0) await unmountWhere(({ isLocked, users }) => !isLocked && users().length === 0);
-  if (holders.length === 0) return;
-  if (await stays())
-    return say(
-      `${disk.source} is also mounted elsewhere; end that before the disk moves: ${holders.map(holderText).join('; ')}`,
-    );
+  if (isFree()) return;
+  if (await stays()) {
+    for (const holder of holders)
+      say(`${disk.source} is still in use; end this before the disk moves: ${holderText(holder)}`);
+    return;
+  }
   const isFreed = async () => {
-    await end(() => holders.flatMap(({ users }) => users()));
-    await unmountWhere(() => true);
-    await end(() => holders.flatMap(({ pids }) => pids.filter((pid) => !hasEnded(pid))));
-    for (const { route, mountPoint } of holders.flatMap(({ pins }) => pins).reverse()) {
-      say(`unmounting ${mountPoint}: it keeps a mount namespace that has ${disk.source} mounted`);
-      await runPatiently(['umount', ...plainly, `.${mountPoint}`], deadline, route);
+    if (holders.length > 0) {
+      rounds.push(holders);
+      await end(() => holders.flatMap(({ users }) => users()));
+      await unmountWhere(() => true);
+      await end(() => holders.flatMap(({ pids }) => pids.filter((pid) => !hasEnded(pid))));
+      for (const { route, mountPoint } of holders.flatMap(({ pins }) => pins).reverse()) {
+        say(`unmounting ${mountPoint}: it keeps a mount namespace that has ${disk.source} mounted`);
+        await runPatiently(['umount', ...plainly, `.${mountPoint}`], deadline, route);
+      }
     }
-    holders = await diskHolders(disk);
-    return holders.length === 0;
+    holders = await diskHolders(disk, paths, overlays);
+    return isFree();
   };
   if (await waitUntil(isFreed, deadline.reserving(hungLimitMs), 1000)) return;
-  const text = `${disk.source} stays mounted in another mount namespace, so no other node may mount it`;
-  throw new Failure('path-busy', `${text}: ${holders.map(holderText).join('; ')}`);
+  // Lack of time alone fails no stop, but a holder that has returned will do so again.
+  const left = holders.length > 0 ? holders : rounds.slice(1).at(-1);
+  const text = `${disk.source} stays mounted elsewhere, or is mounted again, so no other node may mount it`;
+  if (left) throw new Failure('path-busy', `${text}: ${left.map(holderText).join('; ')}`);
 }
 
-function holderText({ kept, pids, pins }: Holder): string {
-  const owner = processNamesText(pids.slice(0, 1)) || `the namespace at ${pins[0]?.mountPoint}`;
+function holderText({ kept, pids, pins: [pin] }: Holder): string {
+  const owner = processNamesText(pids.slice(0, 1)) || (pin ? `the namespace at ${pin.mountPoint}` : 'the host');
   return `${outermost(kept).map(({ mountPoint }) => mountPoint)} for ${owner}`;
 }
 
@@ -176,9 +178,10 @@ export function endProcessesUsing(path: string, deadline: Deadline, say: Say): P
 /** Ends processes with SIGTERM and then SIGKILL, as the Filesystem agent does. Spares init, our ancestors and the cluster's daemons. */
 async function endProcesses(find: () => number[], used: string, deadline: Deadline, say: Say): Promise<void> {
   const spared = [1, ...ancestors()];
-  const isOfCluster = (pid: number) => /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && isInOurUserNamespace(pid);
+  const isOfCluster = (pid: number) => /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && isInOur('user', pid);
   const left = () => [...new Set(find())].filter((pid) => !spared.includes(pid) && !isOfCluster(pid));
-  if (left().length > 0) say(`ending processes that still use ${used}: ${processNamesText(left())}`);
+  if (left().length === 0) return;
+  say(`ending processes that still use ${used}: ${processNamesText(left())}`);
   for (const pid of left()) killProcess(pid, 'SIGTERM');
   let grace = deadline.within(endingMs);
   const isGraceOver = () => {
@@ -188,6 +191,7 @@ async function endProcesses(find: () => number[], used: string, deadline: Deadli
   };
   await outlast(isGraceOver, deadline);
   await outlast(() => left().map((pid) => killProcess(pid)).length === 0, deadline);
+  restarts = Deadline.in(returnMs);
 }
 
 export function processNamesText(pids: readonly number[]): string {

@@ -9,12 +9,14 @@ import { sameIp } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { ownedUnitsNow, releaseUnits } from '../../host/programs/owned-units';
 import { asidePath, attachmentState } from '../../host/storage/attachment';
+import { endangeredProcesses } from '../../host/storage/disk-holders';
 import { Deadline } from '../../ocf/deadline';
 import { hostsRecord } from '../../role-state/hosts-entries';
 import { keysRecord } from '../../role-state/root-keys';
 import { claimant, releaseOwnership } from '../../shared-data/owner';
 import { engineHere } from '../../site/facts/own-xcat';
 import { networkServices, restartTftp, startXcatd, stopServices } from '../../site/local-services';
+import { holdersText } from '../../site/rules/data';
 import { staysStopped } from '../../steps/membership';
 import {
   isActiveHere,
@@ -177,7 +179,9 @@ export const deactivate: Step = {
     if (isActiveHere(context)) return StepPlan.unneeded('the cluster runs the management node here');
     if (mode === 'join') return StepPlan.unneeded('a joining node is not activated');
     if (journal.isDone('deactivate')) return StepPlan.done('deactivated by an earlier run');
-    return StepPlan.todo("stop xCAT's services", agentCommand(shareddata, 'stop'), agentCommand(xcatVip, 'stop'));
+    const plan = StepPlan.todo("stop xCAT's services", agentCommand(shareddata, 'stop'), agentCommand(xcatVip, 'stop'));
+    const processes = staysStopped(context) ? await endangeredProcesses(context.directory) : [];
+    return processes.length > 0 ? { ...plan, warnings: [holdersText(processes)] } : plan;
   },
 
   async run(work) {
@@ -189,7 +193,8 @@ export const deactivate: Step = {
     if (!manifest) await manifestFile(directory).write(manifestOf(context), Deadline.in(limitMs));
     // The agent releases the directory.
     await hold.pause();
-    await runAgent(shareddata, 'stop', setting);
+    // The stop of a trial ends no holder of the disk, but this disk may be moved to the next node without another stop.
+    await runAgent(shareddata, 'stop', { ...setting, isTrial: !staysStopped(context) });
     if (staysStopped(context))
       say(
         'until the group starts, files written to the shared paths stay on this node: xcatha-setup check then names them',

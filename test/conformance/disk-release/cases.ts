@@ -13,7 +13,7 @@ import { coveredMounts } from '../../../lib/site/facts/host';
 import { forgetAttached } from '../../../lib/xcat/attached';
 import { Random } from '../../campaign/random';
 import * as host from './host';
-import { type Anchor, install, places, type Step, shared, tenant, top } from './host';
+import { type Anchor, install, over, places, type Step, shared, tenant, top } from './host';
 import { randomTenant } from './layouts';
 
 // SEED=N runs the layouts from that seed on, and COUNT= says how many.
@@ -21,6 +21,7 @@ import { randomTenant } from './layouts';
 tap.setTimeout(0);
 
 function test(title: string, body: (t: Test) => Promise<void>, mode: AttachMode = 'bind'): void {
+  if (!title.match(process.env.CONFORMANCE_CASE ?? '')) return;
   tap.test(title, { timeout: 0 }, async (t) => {
     await host.start(mode);
     await body(t).finally(host.reset);
@@ -76,6 +77,25 @@ const cases: readonly (readonly [what: string, steps: Step[], isEnded: boolean, 
   ['a container without programs', [...own(), ['rbind', top, places[0]], ['pivot', places[0]]], false],
   ['the private namespace of a thread', own(), false, 'thread'],
   ['a private namespace that a descriptor keeps', own(), false, 'descriptor'],
+  ['an idle overlay of an attached path', [...slave, ['overlay', over(install), places[0]]], false],
+  ['an overlay of local directories', [...slave, ['overlay', over(places[1]), places[0]], ['chdir', places[0]]], false],
+  [
+    'a container whose root is an overlay',
+    [...slave, ['overlay', over(install), places[0]], ['pivot', places[0]]],
+    true,
+  ],
+  [
+    'an overlay of an overlay of a bind',
+    [
+      ...slave,
+      ['bind', shared, places[1]],
+      ['overlay', over(places[1]), places[0]],
+      ['overlay', over(places[0]), places[2]],
+      ['chdir', places[2]],
+    ],
+    true,
+  ],
+  ['a process that has only mapped a file', [...own(), ['map', `${shared}/file`]], true],
   ["a user's private namespace", own('user'), true],
   ['one that ignores SIGTERM', [...own('user'), ['ignore-term']], true],
   ['one that is named like a daemon of the cluster', [...own('user'), ['name', 'corosync']], true],
@@ -95,6 +115,51 @@ for (const [what, steps, isEnded, anchor] of cases) {
     if (isEnded) t.match(log, new RegExp(`ending .*\\(${pid}\\)`));
   });
 }
+
+for (const mode of ['bind', 'symlink'] as const) {
+  test(
+    `the disk is freed from the host's own overlays, by ${mode}`,
+    async (t) => {
+      const innocent = [await started(t, service), await started(t, rootless)];
+      for (const name of ['upper', 'work']) mkdirSync(`${shared}/${name}`, { recursive: true });
+      const writable = `lowerdir=${places[1]},upperdir=${shared}/upper,workdir=${shared}/work`;
+      host.sh('mount', '-t', 'overlay', '-o', writable, 'overlay', places[0]);
+      host.sh('mount', '--mkdir', '-t', 'overlay', '-o', over(install), 'overlay', `${top}/idle`);
+      host.sh('mount', '--mkdir', '-t', 'overlay', '-o', over(places[1]), 'overlay', `${top}/local`);
+      const users = [await started(t, [['chdir', places[0]]]), await started(t, [...service, ['chdir', places[0]]])];
+      for (const pid of users) t.match(await named(), `(${pid})`);
+      await moves(t);
+      t.strictSame([...users, ...innocent].map(runs), [false, false, true, true]);
+      t.ok(readMounts().some(({ mountPoint }) => mountPoint === `${top}/local`));
+    },
+    mode,
+  );
+}
+
+test('a holder that its supervisor restarts is ended or unmounted again', async (t) => {
+  const starts = await host.supervise([`cd ${places[0]}`, `cd ${places[0]}`, 'true']);
+  await moves(t);
+  t.equal(starts(), 3);
+});
+
+test('a stop fails if a supervisor restarts a holder for ever', async (t) => {
+  await host.supervise(Array(100).fill(`cd ${places[0]}`));
+  const { log, ...result } = await host.stop(undefined, 20_000);
+  t.match(result, { code: 1, reason: /path-busy.*stays mounted/ }, 'the stop fails', { log });
+});
+
+test("the set-up's trial ends no process", async (t) => {
+  const pid = await started(t, own('user'));
+  t.match(await host.stop(undefined, undefined, { XCATHA_TRIAL: '1' }), { code: 0, log: /before the disk moves/ });
+  t.ok(runs(pid));
+});
+
+test('a restart in place unmounts an idle bind, since the disk may move without another stop', async (t) => {
+  host.scheduleDiskOn('mn1');
+  const pid = await started(t, [...slave, ['bind', shared, places[0]]]);
+  await moves(t, 'mn1');
+  t.ok(runs(pid));
+});
 
 test('a namespace that only a mount in another namespace keeps is found', async (t) => {
   await tenant([...slave, ['pin', host.newPin()]]);
@@ -183,16 +248,18 @@ for (let seed = first; seed < first + Number(process.env.COUNT ?? 30); seed++) {
   const random = new Random(`layout ${seed}`);
   const layout = Array.from({ length: random.between(1, 3) }, () => randomTenant(random));
   const hasImageBuild = random.next() < 0.3;
+  const hasOverlay = random.next() < 0.2;
   test(
     `the disk is freed from the random layout ${seed}`,
     async (t) => {
       const innocent = [await started(t, seed % 2 ? service : oldService)];
       if (hasImageBuild) host.sh('mount', '-t', 'proc', 'proc', `${install}/image/proc`);
       innocent.push(await started(t, rootless));
+      if (hasOverlay) host.sh('mount', '--mkdir', '-t', 'overlay', '-o', over(install), 'overlay', `${top}/merged`);
       for (const { steps, anchor } of layout) await tenant(steps, anchor);
       await moves(t);
       t.strictSame(innocent.map(runs), [true, true], 'namespaces that follow the host go on');
-      if (!t.passing()) t.comment(JSON.stringify({ hasImageBuild, layout }));
+      if (!t.passing()) t.comment(JSON.stringify({ hasImageBuild, hasOverlay, layout }));
     },
     random.pick(['bind', 'symlink']),
   );

@@ -8,6 +8,7 @@ import { setSelfCommand } from '../../../lib/host/programs/self';
 import { attach, withMountDetails } from '../../../lib/host/storage/attaching';
 import type { AttachMode } from '../../../lib/host/storage/attachment';
 import { readMounts } from '../../../lib/host/storage/mounts';
+import { returnMs } from '../../../lib/host/storage/unmounting';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
 import { forgetAttached, rememberAttached } from '../../../lib/xcat/attached';
@@ -24,6 +25,9 @@ export const install = `${top}/install`;
 /** Empty directories on the local disk. */
 export const places = [`${top}/mnt/a`, `${top}/mnt/b c`, `${top}/opt`];
 export const pins = `${top}/pins`;
+const empty = `${top}/empty`;
+/** The options of a read-only overlay, which needs two layers. */
+export const over = (directory: string) => `lowerdir=${empty}:${directory}`;
 
 export const sh = (program: string, ...args: string[]) => execFileSync(program, args, { encoding: 'utf8' }).trim();
 
@@ -51,17 +55,35 @@ export function isFree(): boolean {
 /** Mounts the disk, and attaches /install as a start does. */
 export async function start(mode: AttachMode): Promise<void> {
   sh('mount', '--mkdir', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', top);
-  for (const path of [shared, install, pins, ...places]) mkdirSync(path, { recursive: true });
+  for (const path of [shared, install, pins, empty, ...places]) mkdirSync(path, { recursive: true });
   sh('mount', '--make-private', '-t', 'tmpfs', 'tmpfs', pins);
   sh('mount', device, shared);
   for (const name of ['install/image/proc', 'other']) mkdirSync(join(shared, name), { recursive: true });
+  writeFileSync(`${shared}/file`, 'text');
   const attachments = withMountDetails([{ path: install, source: `${shared}/install` }], mode);
   rememberAttached('data', { directory: shared, attachments });
   await attach(attachments[0], mode, Deadline.in(120_000));
 }
 
+let isSupervised = false;
+// Only the cases with a supervisor spend the time for which a stop waits for ended processes to return.
+const deadlineIn = Deadline.in;
+Deadline.in = (ms) => deadlineIn(ms === returnMs && !isSupervised ? 0 : ms);
+
+/** Runs these commands one after the other, each in a new namespace with a bind of the disk. Returns how many have been started. */
+export async function supervise(commands: readonly string[]): Promise<() => number> {
+  isSupervised = true;
+  const inside = `mount --bind ${shared} ${places[0]} && eval "$0" && echo >>${top}/starts && exec sleep infinity`;
+  const script = `for command; do unshare --mount --propagation slave sh -c '${inside}' "$command"; sleep 0.5; done`;
+  writeFileSync(`${top}/starts`, '');
+  spawn('sh', ['-c', script, 'supervisor', ...commands], { cwd: '/', stdio: 'ignore' });
+  const starts = () => statSync(`${top}/starts`).size;
+  await waitUntil(() => starts() > 0, 120_000, 'the first command runs');
+  return starts;
+}
+
 /** Runs the agent's stop, as Pacemaker does if a `node` is given. */
-export async function stop(node?: string, timeoutMs = 300_000) {
+export async function stop(node?: string, timeoutMs = 300_000, more: Readonly<Record<string, string>> = {}) {
   const env = {
     OCF_RESOURCE_INSTANCE: 'data',
     OCF_RESKEY_directory: shared,
@@ -69,6 +91,7 @@ export async function stop(node?: string, timeoutMs = 300_000) {
     OCF_RESKEY_CRM_meta_timeout: String(timeoutMs),
     OCF_RESKEY_CRM_meta_on_node: node,
     HA_LOGFILE: '/run/log',
+    ...more,
   };
   writeFileSync('/run/log', '');
   let reason = '';
@@ -104,6 +127,7 @@ export async function unmountDisk(): Promise<void> {
 export async function reset(): Promise<void> {
   const haveEnded = () => others().map((pid) => killProcess(pid)).length === 0;
   await waitUntil(haveEnded, 120_000, 'the tenants have ended');
+  isSupervised = false;
   forgetAttached('data');
   sh('umount', '--lazy', top);
   await waitUntil(isFree, 120_000, 'the disk is free');

@@ -1,8 +1,9 @@
 import type { Random } from '../../campaign/random';
-import { type Anchor, install, places, type Step, shared, top } from './host';
+import { type Anchor, install, over, places, type Step, shared, top } from './host';
 
 const image = `${install}/image`;
 const sources = [shared, shared, `${shared}/install`, `${shared}/other`, install, `${top}/srv`, top];
+const layers = [shared, `${shared}/other`, install, image];
 const targets = [...places, ...places, shared, `${shared}/other`, `${image}/proc`, `${top}/mnt`, `${top}/srv`];
 
 /** A namespace such as a container or a sandbox may build, sometimes inside another one. */
@@ -29,6 +30,7 @@ export function randomTenant(random: Random): { steps: Step[]; anchor: Anchor } 
           ['bind', random.pick(sources), random.pick(targets)],
           ['rbind', random.pick(sources), random.pick(targets)],
           ['mount', 'tmpfs', random.pick(targets)],
+          ['overlay', over(random.pick(layers)), random.pick(places)],
           ['make', random.pick(['private', 'slave', 'shared']), random.pick([top, shared, ...places])],
         ]),
       );
@@ -49,7 +51,10 @@ export function randomTenant(random: Random): { steps: Step[]; anchor: Anchor } 
     [['make', 'slave', '/'], ...newRoot, ['pivot', root]],
     [
       ['make', 'slave', '/'],
-      ['bind', image, root],
+      random.pick<Step>([
+        ['bind', image, root],
+        ['overlay', over(image), root],
+      ]),
       ['pivot', root],
     ],
   ];

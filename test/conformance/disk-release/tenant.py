@@ -14,8 +14,8 @@ def check(result):
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
 
 
-def mount(source, target, kind, flags):
-    check(libc.mount(source.encode(), target.encode(), kind.encode(), ctypes.c_ulong(flags), None))
+def mount(source, target, kind, flags, options=''):
+    check(libc.mount(source.encode(), target.encode(), kind.encode(), ctypes.c_ulong(flags), options.encode()))
 
 
 def sleep():
@@ -52,6 +52,12 @@ def pivot(root):
     os.chdir('/')
 
 
+def map_file(path):
+    """Leaves no descriptor open, unlike Python's mmap."""
+    with open(path) as file:
+        libc.mmap(None, ctypes.c_size_t(1), 1, 1, file.fileno(), ctypes.c_long(0))  # PROT_READ, MAP_SHARED
+
+
 def pin(path):
     """Leaves a new namespace that only a mount in this one keeps."""
     with subprocess.Popen(['unshare', '--mount', 'sh', '-c', 'echo; cat'], stdin=-1, stdout=-1) as child:
@@ -66,6 +72,8 @@ steps = {
     'bind': lambda source, target: mount(source, target, '', BIND),
     'rbind': lambda source, target: mount(source, target, '', BIND | REC),
     'mount': lambda kind, target: mount(kind, target, kind, 0),
+    'overlay': lambda options, target: mount('overlay', target, 'overlay', 0, options),
+    'map': map_file,
     'mkdir': lambda path: os.makedirs(path, exist_ok=True),
     'chdir': os.chdir,
     'chroot': lambda path: (os.chroot(path), os.chdir('/')),

@@ -1,6 +1,8 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
+import { ownDropIns } from '../../../lib/host/programs/unit-definition';
+import { endangeredProcesses } from '../../../lib/host/storage/disk-holders';
 import { rememberAttached } from '../../../lib/xcat/attached';
 import { machine, type Program } from './machine';
 
@@ -19,12 +21,14 @@ interface Scene {
   readonly directory?: string;
   /** The device that the start has recorded; false if nothing was attached. */
   readonly startedOn?: string | false;
+  /** The directory of a Filesystem resource. */
+  readonly resourceAt?: string;
   /** Called instead of an unmount, which then fails. */
   readonly instead?: () => void;
 }
 
 function nodeWith(t: Test, scene: Scene) {
-  const { theirs, on = disk, directory = '/shared', startedOn = '8:16', instead } = scene;
+  const { theirs, on = disk, directory = '/shared', startedOn = '8:16', resourceAt, instead } = scene;
   const thread = '/proc/700/task/700';
   const table = `${thread}/mountinfo`;
   const nsenter: Program = ([, , program, ...args]) => {
@@ -45,7 +49,11 @@ function nodeWith(t: Test, scene: Scene) {
     [table]: [theirRoot, ...theirs].join('\n'),
     '/proc/700/comm': 'chronyd\n',
   };
-  const node = machine(t, { files, programs: { nsenter } });
+  const values = `<instance_attributes id="i"><nvpair name="directory" value="${resourceAt}"/></instance_attributes>`;
+  const resource = resourceAt ? `<primitive id="fs" type="Filesystem">${values}</primitive>` : '';
+  const cibadmin = () => `<cib><configuration><resources>${resource}</resources></configuration><status/></cib>`;
+  const node = machine(t, { files, programs: { nsenter, cibadmin } });
+  fs.symlinkSync('/shared', '/link');
   for (const [place, id] of [
     ['/proc/self', 'mnt:[1]'],
     [thread, 'mnt:[2]'],
@@ -86,6 +94,36 @@ for (const [what, theirs, words, directory] of [
   });
 }
 
+for (const [directory, resourceAt] of [
+  ['/link', undefined],
+  ['/shared/xcat', '/shared/'],
+  ['/link/xcat', '/shared'],
+  ['/link/xcat', '/link'],
+]) {
+  test(`after a failed start, stop frees the disk of ${directory}, with a resource at ${resourceAt}`, async (t) => {
+    const node = nodeWith(t, { theirs: [slave(), install()], directory, resourceAt, startedOn: false });
+    t.strictSame(await node.stop(), success);
+    t.strictSame(node.commands(), [`${umount} ./install`]);
+  });
+}
+
+for (const [dropIn, names] of [
+  ['override.conf', ['chronyd (700)']],
+  [ownDropIns.runtime, []],
+  ['50-pacemaker.conf', []],
+] as const) {
+  test(`a service with ${dropIn} that works in its own bind is ${names.length ? 'named' : 'left to the cluster'}`, async (t) => {
+    nodeWith(t, { theirs: [slave(), install()] });
+    fs.symlinkSync('/proc/700/ns/user', '/proc/700/task/700/ns/user');
+    fs.symlinkSync('/proc/700/ns/user', '/proc/self/ns/user');
+    fs.symlinkSync('/install', '/proc/700/cwd');
+    fs.writeFileSync('/proc/700/cgroup', '0::/system.slice/site.service\n');
+    fs.mkdirSync('/run/systemd/system/site.service.d', { recursive: true });
+    fs.writeFileSync(`/run/systemd/system/site.service.d/${dropIn}`, '');
+    t.strictSame(await endangeredProcesses('/shared'), names);
+  });
+}
+
 test('stop succeeds if the unmount fails because the process has ended', async (t) => {
   const instead = () => fs.rmSync('/proc/700', { recursive: true });
   t.strictSame(await nodeWith(t, { theirs: [slave(), install()], instead }).stop(), success);
@@ -99,6 +137,10 @@ for (const [what, scene] of [
   [
     'a partition above the directory if nothing was attached',
     { theirs: [install()], directory: '/shared/xcat', startedOn: false },
+  ],
+  [
+    "a partition above a resource's unmounted directory",
+    { theirs: [install()], directory: '/shared/disk/xcat', resourceAt: '/shared/disk', startedOn: false },
   ],
   ['a local partition that the unmounted storage has uncovered', { theirs: [install()], startedOn: '147:0' }],
   ['a copy of a cluster file system', { on: gfs2, theirs: [slave('/shared', gfs2), install(gfs2)] }],

@@ -108,6 +108,32 @@ test('the group may run on the nodes that are set up, unless the storage may be 
   }
 });
 
+test('the deactivation names the holders of the disk, and may end them, only if the disk may be moved next', async (t) => {
+  const stops: unknown[] = [];
+  const stub = (name: string, functions: object) => ({
+    [`../../../lib/${name}`]: { ...require(`../../../lib/${name}`), ...functions },
+  });
+  const { deactivate } = t.mockRequire('../../../lib/setup/steps/activation', {
+    ...stub('host/storage/disk-holders', { endangeredProcesses: async () => ['sleep (700)'] }),
+    ...stub('setup/steps/late-files', { awaitWritersOfCopy: async () => undefined }),
+    ...stub('site/local-services', { stopServices: async () => undefined }),
+    ...stub('features/extra-vips/steps', { stopExtraVips: async () => undefined }),
+    ...stub('cluster/change/agent-run', {
+      agentCommand: () => '',
+      runAgent: async ({ name }, _, { isTrial }) => name === 'xcat-shareddata' && stops.push(isTrial),
+    }),
+  });
+  const path = join(t.testdir(), 'journal.json');
+  const warnings: unknown[] = [];
+  for (const serveAtOnce of [false, true]) {
+    const filesystem = { device: '/dev/sdb', type: 'xfs' };
+    const context = sampleContext(path, { filesystem, options: { ...options, serveAtOnce } });
+    warnings.push((await deactivate.check(context)).warnings?.length ?? 0);
+    await deactivate.run({ context: { ...context, manifest: {}, hold: { pause: () => 0 } }, say: () => 0 });
+  }
+  t.strictSame({ warnings, stops }, { warnings: [1, 0], stops: [false, true] });
+});
+
 test('on a node that joins, no step of the activation has anything to do', async (t) => {
   const context = sampleContext(join(t.testdir(), 'journal.json'), { mode: 'join', activeOn: 'mn1' });
   for (const id of ['vip', 'links', 'extra-vips', 'attributes', 'policy', 'deactivate']) {
