@@ -27,8 +27,20 @@ const server = ({ names }: Site) => names.postgresql.unit;
 const rows = {
   'pause-16s': passes({ cause: frozenDisk, seconds: 16, timing: watchful, reported: storageWaits }),
   'pause-30s': passes({ cause: frozenDisk, seconds: 30, timing: watchful, reported: storageWaits }),
-  'blocked-paths': passes({ cause: blockedPaths, seconds: 30, timing: watchful, reported: storageWaits }),
-  'pause-90s': passes({ cause: lostPath, seconds: 90, timing: watchful, reported: storageWaits }),
+  'blocked-paths': passes({
+    cause: blockedPaths,
+    blocksHandshake: true,
+    seconds: 30,
+    timing: watchful,
+    reported: storageWaits,
+  }),
+  'pause-90s': passes({
+    cause: lostPath,
+    blocksHandshake: true,
+    seconds: 90,
+    timing: watchful,
+    reported: storageWaits,
+  }),
   'paused-move': pausedMove,
   'large-copy': passes({ cause: largeCopy, seconds: 30, timing: watchful }),
 

@@ -21,6 +21,11 @@ interface Passing extends Slowdown {
   readonly seconds: number;
   /** How many loops of nodech run meanwhile; one by default. */
   readonly clients?: number;
+  /**
+   * It also blocks reads of the certificates. The real xcatd gives up a TLS handshake after 10 s, on a single host too, so with it a command
+   * that has failed is repeated once.
+   */
+  readonly blocksHandshake?: boolean;
 }
 
 interface Lock extends Slowdown {
@@ -30,11 +35,11 @@ interface Lock extends Slowdown {
 }
 
 /** Something that a single host would wait out costs nothing more on the pair. */
-export function passes({ cause, timing, reported, seconds, clients = 1 }: Passing): Row {
+export function passes({ cause, timing, reported, seconds, clients = 1, blocksHandshake }: Passing): Row {
   return (t, scene) =>
     disturbsNothing(t, scene, timing, async () => {
       const end = await begin(t, scene, cause);
-      const endClients = await startClients(t, scene.node, clients);
+      const endClients = await startClients(t, scene.node, clients, Boolean(blocksHandshake && process.env.LAB_XCAT));
       await Promise.all([sleep(seconds * 1000), reported && reports(t, scene.node, reported)]);
       await end();
       await endClients();
@@ -104,11 +109,12 @@ export async function begin(t: Test, scene: Scene, cause: Cause): ReturnType<Cau
 }
 
 /** Returns a function that lets the loops end, and asserts that each of their commands has succeeded. */
-async function startClients(t: Test, node: LabNode, count: number): Promise<() => Promise<void>> {
+async function startClients(t: Test, node: LabNode, count: number, mayRepeat: boolean): Promise<() => Promise<void>> {
   const [flag, value] = ['/run/clients', `busy-${Date.now()}`];
   await node.writeFile(flag, '');
   // SQLite does not write a value that is already there.
-  const loop = `while nodech cn1 nodelist.comments=${value}-$(date +%N) || exit 1; [ -e ${flag} ]; do sleep 2; done`;
+  const change = `nodech cn1 nodelist.comments=${value}-$(date +%N)`;
+  const loop = `while ${change} || ${mayRepeat ? change : 'false'} || exit 1; [ -e ${flag} ]; do sleep 2; done`;
   const loops = shell(node, `seq ${count} | xargs -P ${count} -I {} sh -c '${loop}'`);
   return async () => {
     await node.run(['rm', flag]);
