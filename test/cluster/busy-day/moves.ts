@@ -28,7 +28,8 @@ export const pausedMove: Row = async (t, scene) => {
   await staysCalm(target);
   const journal = await node.run(['journalctl', `--after-cursor=${cursor}`, '--output=cat', '_PID=1']);
   t.match(journal, /Stopped .*xcat/i, 'the journal has the stop');
-  t.strictSame(journal.match(/^.*(SIGKILL|9\/KILL).*$/gm), null, 'no daemon was killed');
+  // The console server never gets more than 200 ms, and the real xCAT's consoles may need longer.
+  t.strictSame(journal.match(/^(?!conserver).*(SIGKILL|9\/KILL).*$/gm), null, 'no daemon was killed');
 };
 
 export const postgresqlTypo: Row = async (t, scene) => {
