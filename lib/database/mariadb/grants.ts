@@ -39,8 +39,7 @@ export function missingPrivileges(showGrants: string): string[] {
   return needs.filter(([, isMet]) => !isMet).map(([text]) => text);
 }
 
-/** SQL's LIKE, without its escapes: a backslash matches only itself. */
-export function isLike(name: string, pattern: string): boolean {
-  const escaped = pattern.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
-  return new RegExp(`^${escaped.replaceAll('%', '.*').replaceAll('_', '.')}$`).test(name);
+/** SQL's LIKE, for a name of letters only: a pattern with any other character cannot match it. */
+function isLike(name: string, pattern: string): boolean {
+  return /^[\w%]+$/.test(pattern) && new RegExp(`^${pattern.replaceAll('%', '.*').replaceAll('_', '.')}$`).test(name);
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
-import { filesIn, readLocalFile } from '../../host/files/local-file';
+import { namesIn, readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { familyOf, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import { failureCause, run } from '../../host/programs/run';
@@ -22,7 +22,7 @@ import {
   type WantedDatabase,
 } from '../provision';
 import { fillTables } from '../sqlite-migration';
-import { isLike, missingPrivileges } from './grants';
+import { missingPrivileges } from './grants';
 import { configuredLocations, locationsInVariables, locationsQuery } from './locations';
 import { mariadbUnit, mariadbUnits, runMariadb, text } from './server';
 
@@ -91,7 +91,7 @@ export const mariadbProvision: Provision = {
       text,
       sql: (statements) => sql(statements, deadline, databaseName, stop),
     }),
-  drop,
+  withdraw,
 };
 
 function holdsData(directory: string): boolean {
@@ -135,7 +135,10 @@ function settingsAreShared(): boolean {
 
 /** Returns the bind-address from /etc/my.cnf and /etc/my.cnf.d. On SUSE the directory is read last. */
 function configuredAddress(): string | undefined {
-  const files = ['/etc/my.cnf', ...filesIn('/etc/my.cnf.d', /\.cnf$/)];
+  const directory = '/etc/my.cnf.d';
+  const all = namesIn(directory);
+  const names = all.filter((name) => name.endsWith('.cnf')).sort();
+  const files = ['/etc/my.cnf', ...names.map((name) => join(directory, name))];
   const text = files.map((file) => readLocalFile(file) ?? '').join('\n');
   return [...text.matchAll(/^\s*bind[-_]address\s*=\s*(\S+)/gm)].at(-1)?.[1];
 }
@@ -285,7 +288,17 @@ function exactness({ host }: Account): number {
 function fits(host: string, address: string): boolean {
   const [network = '', mask] = host.split('/');
   if (mask !== undefined) return sameNetwork(network, address, prefixLength(mask) ?? 32);
-  return isLike(address.toLowerCase(), host.toLowerCase());
+  const pattern = host
+    .replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
+    .replaceAll('%', '.*')
+    .replaceAll('_', '.');
+  return new RegExp(`^${pattern}$`, 'i').test(address);
+}
+
+async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
+  await startUnit(before.unit, deadline);
+  await drop(deadline);
+  await close(before, [], deadline);
 }
 
 /** Runs statements as root, who is authenticated through the socket. */

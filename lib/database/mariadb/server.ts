@@ -20,14 +20,12 @@ const namesOfUnit: UnitNames = {
   unknown: ['mariadb', 'mysqld', 'mysql'],
 };
 
-const clientPrograms = ['mariadb', 'mysql'];
-
 /** MariaDB, as configured by mysqlsetup. */
 export const mariadb: ServerKind = {
   engine: 'mariadb',
   name: databaseServers.mariadb.title,
   account: 'mysql',
-  client: { names: clientPrograms, from: { deb: 'mariadb-client', rpm: 'mariadb', suse: 'mariadb-client' } },
+  client: { names: ['mariadb', 'mysql'], from: { deb: 'mariadb-client', rpm: 'mariadb', suse: 'mariadb-client' } },
   isServer: (words) => /^\S*(mariadbd|mysqld)(\s|$)/.test(words),
   unitSettings: [],
   listenSetting: 'bind-address in its configuration on this node',
@@ -47,7 +45,7 @@ export const mariadb: ServerKind = {
       timeoutMs: statementTimeoutMs + 1000,
     }),
   lockQuery,
-  endSessionCommand: (id) => `${firstInstalled(clientPrograms)} -e 'KILL ${id}'`,
+  endSessionCommand: (id) => `${isInstalled('mariadb') ? 'mariadb' : 'mysql'} -e 'KILL ${id}'`,
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
   riskySettingsQuery: `SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@innodb_flush_log_at_trx_commit) FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0 OR @@innodb_flush_log_at_trx_commit = 2
@@ -103,7 +101,7 @@ export async function pendingUpgrade(
   const ofData = await versionOfData(data, context);
   const installed = await installedVersion(context);
   if (!ofData || !installed || !isOlder(ofData, installed)) return undefined;
-  const command = firstInstalled(['mariadb-upgrade', 'mysql_upgrade']);
+  const command = isInstalled('mariadb-upgrade') ? 'mariadb-upgrade' : 'mysql_upgrade';
   return { server: installed, data: ofData, command };
 }
 
@@ -122,10 +120,10 @@ function versionIn(text: string): string | undefined {
 }
 
 /** Enterprise Linux 8 has the server only outside the PATH. */
-const serverPrograms = ['mariadbd', 'mysqld', '/usr/libexec/mariadbd', '/usr/libexec/mysqld'];
+const serverPrograms = ['mariadbd', 'mysqld', '/usr/libexec/mariadbd', '/usr/libexec/mysqld'] as const;
 
 async function installedVersion({ deadline }: DatabaseContext): Promise<string | undefined> {
-  return versionIn((await run(firstInstalled(serverPrograms), ['--version'], { deadline, timeoutMs: 5000 })).stdout);
+  return versionIn((await runFirstInstalled(serverPrograms, ['--version'], { deadline, timeoutMs: 5000 })).stdout);
 }
 
 /** The server reads its options before it prints its help. The other arguments keep it away from the files of the one that runs. */
@@ -133,7 +131,7 @@ async function checkConfig(_server: Server, deadline: Deadline): Promise<string>
   // Enterprise Linux keeps the option files on each host.
   if (sharedConfigurationOf('mariadb').length === 0) return '';
   const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
-  return (await run(firstInstalled(serverPrograms), words, { deadline, timeoutMs: 5000 })).stderr;
+  return (await runFirstInstalled(serverPrograms, words, { deadline, timeoutMs: 5000 })).stderr;
 }
 
 /**
@@ -161,12 +159,16 @@ export function text(value: string): string {
 
 /** Runs the client as `mariadb`, or under its former name `mysql`. */
 export function runMariadb(args: readonly string[], options: RunOptions): Promise<CommandResult> {
-  return run(firstInstalled(clientPrograms), args, options);
+  return runFirstInstalled(['mariadb', 'mysql'], args, options);
 }
 
-/** MariaDB's programs have had other names and places. If none is installed, the last one is reported as missing. */
-export function firstInstalled(names: readonly string[]): string {
-  return names.find(isInstalled) ?? names.at(-1) ?? '';
+export async function runFirstInstalled(
+  [name, next, ...others]: readonly [string, ...string[]],
+  args: readonly string[],
+  options: RunOptions,
+): Promise<CommandResult> {
+  const result = await run(name, args, options);
+  return result.missing && next !== undefined ? runFirstInstalled([next, ...others], args, options) : result;
 }
 
 /** Runs a query over xCAT's connection, with a timeout. */

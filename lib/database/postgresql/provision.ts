@@ -70,7 +70,7 @@ export const postgresqlProvision: Provision = {
       text,
       sql: (statements) => sql(statements, deadline, databaseName, stop),
     }),
-  drop,
+  withdraw,
 };
 
 function missing(): string[] {
@@ -302,6 +302,12 @@ async function drop(deadline: Deadline): Promise<void> {
   await sql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${databaseName}'`, deadline);
   await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
   await sql(`DROP ROLE IF EXISTS ${account}`, deadline);
+}
+
+async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
+  await start(before, deadline);
+  await drop(deadline);
+  await close(before, [], deadline);
 }
 
 async function close(before: OriginalServerState, _hosts: readonly string[], deadline: Deadline): Promise<void> {

@@ -1,15 +1,16 @@
 import { basename } from 'node:path';
+import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { commandLine, openFiles, procText, programName } from '../../host/programs/processes';
-import type { Problem } from '../../ocf/failure';
+import { commandLine, openFiles, programName } from '../../host/programs/processes';
+import { attempt, type Problem } from '../../ocf/failure';
 import { namesOfPath } from '../../xcat/attached';
 import { configurationDirectory } from '../../xcat/layout';
 
 /** Names a process other than xcatd that has locked one of xCAT's tables. Reads only /proc. */
 export function lockHolder(): Problem | undefined {
-  const pids = procText('locks').match(/(?<=^\d+: POSIX +\w+ +\w+ +)\d+/gm) ?? [];
+  const pids = (readLocalFile('/proc/locks') ?? '').match(/(?<=^\d+: POSIX +\w+ +\w+ +)\d+/gm) ?? [];
   for (const pid of new Set(pids.map(Number))) {
-    const isLocked = (fd: string) => procText(`${pid}/fdinfo/${fd}`).includes('lock:');
+    const isLocked = (fd: string) => attempt(() => readLocalFile(`/proc/${pid}/fdinfo/${fd}`))?.includes('lock:');
     const isTable = (path: string) => path.endsWith('.sqlite') && isBelow(path, namesOfPath(configurationDirectory));
     const table = openFiles(pid).find(({ fd, target }) => isTable(target) && isLocked(fd))?.target;
     if (table && !commandLine(pid).startsWith('xcatd'))

@@ -81,13 +81,10 @@ async function restoreOldDatabase(known: OldDatabase, progress: (text: string) =
   const { cfgloc, engine, server, from = 'sqlite' } = known;
   await putCfgloc(cfgloc?.includes('|') ? [cfgloc, ...password].join('|') : cfgloc);
   const deadline = Deadline.in(limitMs);
-  const provision = provisionFor(engine);
-  if (known.hosts) await provision?.close(server, known.hosts, deadline);
+  if (known.hosts) await provisionFor(engine)?.close(server, known.hosts, deadline);
   if (known.created) {
     progress(`dropping the database from ${engine}`);
-    await provision?.start(server, deadline);
-    await provision?.drop(deadline);
-    await provision?.close(server, [], deadline);
+    await provisionFor(engine)?.withdraw(server, deadline);
   }
   if (!server.ran) await stopUnit(server.unit, deadline, limitMs / 10);
   await databaseFor(from).start(databaseContext());
