@@ -58,7 +58,8 @@ async function tryStart(
   else if (xcatdProblem(saved, false) || there.some(predatesSharedData)) {
     await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
   }
-  const stopping = Math.min(xcatdStopTimeoutMs, deadline.remaining() / 3);
+  // A failed try needs time to stop xcatd, and to give its reason.
+  const trying = deadline.reserving(Math.min(xcatdStopTimeoutMs, deadline.remaining() / 3));
   let lock: Failure | undefined;
   // A restart cannot end a lock, so that is no standstill of xcatd.
   const lookForLock = async () => {
@@ -70,12 +71,12 @@ async function tryStart(
   const lookout = setInterval(lookForLock, Math.min(10_000, stallTimeoutMs() / 2));
   try {
     const patience = Math.min(Math.max(300_000, stallTimeoutMs()), Math.max(60_000, deadline.remaining() / 2));
-    const isUp = unblockXcatdStart(startUnit(xcatdUnit, deadline.reserving(stopping).within(patience)));
+    const isUp = unblockXcatdStart(startUnit(xcatdUnit, trying.within(patience)));
     await untilListening(saved.xcatdPort, isUp, deadline);
     onUp();
     // Query sequentially: xCAT's clients are expensive, and other services have been waiting for xcatd too.
-    const questions = databaseInUse(deadline)
-      .then(async (inUse) => [inUse, await readSite(deadline)] as const)
+    const questions = databaseInUse(trying)
+      .then(async (inUse) => [inUse, await readSite(trying)] as const)
       .catch(async (error: unknown) => {
         if (!(error instanceof Failure && (await isExcused(error)))) throw error;
         return [undefined, await readTableFile('site', deadline).then(siteOf, () => saved)] as const;
