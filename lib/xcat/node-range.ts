@@ -14,8 +14,8 @@ export function nodeRange(names: readonly string[]): string {
   return knownName(ranges.join(','));
 }
 
-/** A terminal may cut a pasted line at 4,095 characters, and a guarded command has its range twice. */
-const longestRange = 1900;
+/** A terminal may cut a pasted line at 4,095 characters, and a guarded command has its range three times. */
+const longestRange = 1250;
 
 /** Like nodeRange, but returns several ranges if one would be too long to paste into a command. */
 export function pastableRanges(names: readonly string[]): string[] {

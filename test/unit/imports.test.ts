@@ -159,7 +159,7 @@ const monitors = {
   'xcat-vip': { folders: ['lib/vip'], files: 41 },
   'xcat-shareddata': { folders: ['lib/shared-data', 'lib/xcat'], files: 48 },
   'xcat-db': { folders: ['lib/xcat'], files: 46 },
-  'xcat-services': { folders: ['lib/services', 'lib/role-state', 'lib/xcat'], files: 69 },
+  'xcat-services': { folders: ['lib/services', 'lib/role-state', 'lib/xcat'], files: 70 },
 };
 
 test('a monitor does not load what only a start, a stop or depth 10 needs', async (t) => {

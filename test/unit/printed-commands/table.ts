@@ -90,7 +90,14 @@ const diskBytes = 65_536;
 const bootFile = 'proc/sys/kernel/random/boot_id';
 const makeSwap = (file: string) => execFileSync('sh', ['-c', 'PATH=$PATH:/usr/sbin:/sbin mkswap "$0" 2>&1', file]);
 const disk = {
-  source: { 'lib/features/drbd/admission.ts': ['wipefs --all --backup …', 'dd if=/dev/zero of=…', 'wipefs …)'] },
+  source: {
+    'lib/features/drbd/admission.ts': [
+      'wipefs --all --backup …',
+      'dd if=/dev/zero of=…',
+      'wipefs …)',
+      'wipefs … | grep',
+    ],
+  },
   on: 'mn1',
   erases: ['mn1/dev/sdb'],
   alsoActs: ['after a move'],
