@@ -83,9 +83,10 @@ async function checkIntegrity(
     if (result.code === 0 && result.stdout.trim() === 'ok') return undefined;
     const said = errorLine(result.stderr, result.stdout);
     if (/database is locked|database is busy/i.test(said)) {
+      const holder = (await import('./locks.js')).lockHolder();
       return {
         id: 'sqlite-locked',
-        message: `${file} is locked for longer than ${statementTimeoutMs} ms; find the process: fuser -v ${file}`,
+        message: holder?.message ?? `${file} is locked for longer than ${statementTimeoutMs} ms`,
       };
     }
     // The table is not damaged: it has a hot journal, which the next writer rolls back.

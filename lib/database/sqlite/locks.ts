@@ -12,12 +12,14 @@ export function lockHolder(): Problem | undefined {
   for (const pid of new Set(pids.map(Number))) {
     const isLocked = (fd: string) => attempt(() => readLocalFile(`/proc/${pid}/fdinfo/${fd}`))?.includes('lock:');
     const isTable = (path: string) => path.endsWith('.sqlite') && isBelow(path, namesOfPath(configurationDirectory));
-    const table = openFiles(pid).find(({ fd, target }) => isTable(target) && isLocked(fd))?.target;
-    if (table && !commandLine(pid).startsWith('xcatd'))
-      return {
-        id: 'db-locked',
-        message: `${programName(pid)} holds a lock on ${basename(table)}; end it: kill ${pid}`,
-      };
+    const table = openFiles(pid).find(({ fd, target }) => isTable(target) && isLocked(fd));
+    if (!table || commandLine(pid).startsWith('xcatd')) continue;
+    // Later, or on the other host, the PID may be another process's. If Pacemaker cuts the reason short, nothing is killed.
+    const command = `p=${pid}; grep -qs ^lock: /proc/$p/fdinfo/${table.fd} && kill $p`;
+    return {
+      id: 'db-locked',
+      message: `${programName(pid)} holds a lock on ${basename(table.target)}; end it: ${command}`,
+    };
   }
   return undefined;
 }

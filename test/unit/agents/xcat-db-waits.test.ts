@@ -115,7 +115,10 @@ test("the holder of an SQLite table's lock is named, unless it is xcatd", async 
   opens(72, 'sqlite3', '/etc/xcat/nodelist.sqlite', 'pos: 0');
   t.equal(await why(), undefined);
   writeFileSync('/proc/72/fdinfo/3', 'lock: 2');
-  t.match(await why(), { id: 'db-locked', message: /holds a lock on nodelist.sqlite; end it: kill 72$/ });
+  t.match(await why(), {
+    id: 'db-locked',
+    message: /holds a lock on nodelist.sqlite; end it: p=72; .*fdinfo\/3 && kill \$p$/,
+  });
 });
 
 test('a start waits until a lock on an SQLite table has ended', async (t) => {
