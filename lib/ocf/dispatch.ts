@@ -157,7 +157,8 @@ async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: Actio
   try {
     await stop();
   } catch (error) {
-    if (error instanceof Failure && error.code === ReturnCode.configured) throw error;
+    const isHopeless = error instanceof Failure && error.code === ReturnCode.configured;
+    if (isHopeless || deadline.remaining() <= stopPauseMs) throw error;
     log.warning(`stop is tried once more: ${messageOf(error)}`);
     await deadline.sleep(stopPauseMs);
     await stop();

@@ -13,7 +13,7 @@ export const data: ServerCases = {
   "start corrects the owner of data that has the other node's uid": otherNumber,
   "start fails on damaged data and quotes the server's error": damaged,
   'on a full disk, start fails and stop succeeds': diskFull,
-  'hung storage fails the deep monitor': deadStorage,
+  'hung storage degrades the deep monitor': deadStorage,
 };
 
 async function otherVersion(t: Test, agents: AgentNode, server: ServerUnderTest): Promise<void> {
@@ -116,7 +116,9 @@ async function deadStorage(t: Test, agents: AgentNode, server: ServerUnderTest):
   for (const _time of ['first', 'second']) fault(t, await monitor(agents, server, 10), hung);
   const children = (await stuckProcesses(node)).filter((line) => !line.includes(server.program));
   t.ok(children.length <= 1, `at most one child is left behind: ${children.join('; ')}`);
-  const stopped = await call(agents, server, 'stop', 120_000);
+  // The storage has already stood still for this long.
+  const impatient = { database: server.engine, stall_timeout: '4s' };
+  const stopped = await agents.call('xcat-db', 'stop', impatient, { timeoutMs: 120_000 });
   // A thread of the server may be blocked on the storage. It then cannot be killed, and the cluster fences the node.
   const caught = !idleSettings && stopped.code !== 0;
   if (caught) ends(t, stopped, 1, 'unit-stop', 'stop');

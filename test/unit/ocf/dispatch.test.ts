@@ -306,3 +306,15 @@ test('reload-agent succeeds even with an invalid parameter, which is left to the
   t.strictSame(await act(reloadable, 'reload-agent'), { code: 0, ...silent });
   t.equal((await act(reloadable, 'reload-agent', { OCF_RESKEY_weight: 'x' })).code, 0);
 });
+
+test('a stop that has used up its time keeps its own reason, and is not tried again', async (t) => {
+  fakeClock(t);
+  let tries = 0;
+  const stop = async (_values, { deadline }) => {
+    tries++;
+    await deadline.sleep(deadline.remaining() - 400);
+    throw new Failure('unit-stop', 'processes are left');
+  };
+  t.match(await act(fake({ stop }), 'stop'), { code: 1, stderr: '[unit-stop]' });
+  t.equal(tries, 1);
+});
