@@ -11,7 +11,7 @@ import { roleStateDirectory, roleStateIn } from '../role-state/role-state';
 import { readSavedSite } from '../role-state/saved-site';
 import { sharedServiceDirectories } from '../services/data/directories';
 import { named } from '../services/dns/named';
-import { existsOnStorage } from '../steps/copy';
+import { existsOnStorage } from '../transfer/copy';
 import { readTable, readTableFile, type SiteTable } from '../xcat/client';
 import { readFileTables } from '../xcat/files/table-files';
 import { configurationDirectory, standardPaths } from '../xcat/layout';

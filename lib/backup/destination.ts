@@ -5,8 +5,8 @@ import { syncDirectory } from '../host/files/atomic-file';
 import { isBelow } from '../host/files/paths';
 import { type Mount, mountOf, readMounts } from '../host/storage/mounts';
 import { attempt, messageOf } from '../ocf/failure';
-import { Refusal } from '../site/refusal';
-import { flushStorage } from '../steps/copy';
+import { Refusal } from '../runner/refusal';
+import { flushStorage } from '../transfer/copy';
 import { type BackupIndex, backupsIn, readIndex } from './format';
 
 // The directory that holds the backups. A backup is written under a hidden name and renamed when it is complete.

@@ -1,13 +1,20 @@
 import { groupId } from '../cluster/configuration/model';
 import type { Situation } from '../cluster/state/situation';
+import { type Finding, mergeFindings, ok, problem } from '../findings/finding';
 import { addressesOfName } from '../host/names/name-service';
 import { sameIp } from '../host/network/ip-address';
+import { NotApplicable, valueOrSkip } from '../inspection/fact';
+import {
+  type Check,
+  clusterOrSkip,
+  isActive,
+  registeredCluster,
+  settingsOrSkip,
+  storageOrSkip,
+} from '../inspection/questions';
+import { groupObstacles, nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../pacemaker/cib';
 import { readFencing } from '../pacemaker/fencing/topology';
-import { NotApplicable, valueOrSkip } from '../site/fact';
-import { type Finding, mergeFindings, ok, problem } from '../site/finding';
-import { groupObstacles, nodeFinding } from '../site/rules/takeover-obstacles';
-import { type Check, clusterOrSkip, isActive, registeredCluster, settingsOrSkip, storageOrSkip } from '../site/site';
 import type { CheckFacts } from './inspect';
 
 /**

@@ -2,7 +2,7 @@ import { isBelow } from '../host/files/paths';
 import { ancestors, openFiles, processesBelow, programName } from '../host/programs/processes';
 import { isSingleNodeFileSystem, mountOf, readMounts } from '../host/storage/mounts';
 import { processNamesText } from '../host/storage/unmounting';
-import { Refusal } from '../site/refusal';
+import { Refusal } from '../runner/refusal';
 import { attachedSets } from '../xcat/attached';
 
 // The command's callers, such as the administrator's shell, wait for it, and so cannot leave a directory that it switches.

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
-import { localClusterShell, remedyLines, remedyText } from '../cluster/remedy';
 import { awaitJoin } from '../cluster/state/joining';
+import { type Finding, severities } from '../findings/finding';
+import { localClusterShell, remedyLines, remedyText } from '../findings/remedy';
+import { valueIfKnown } from '../inspection/fact';
 import { maskKeys } from '../ocf/secrets';
-import { valueIfKnown } from '../site/fact';
-import { type Finding, severities } from '../site/finding';
 import { addReadOnlyCommand } from './command';
 import { checkAliases } from './compat';
 import { coloured, print, standardTerminal, type Terminal, tell } from './terminal';

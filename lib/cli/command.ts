@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
+import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../options';
 import { release } from '../release';
-import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../site/options';
 import { guardValues, subcommandFirst } from './arguments';
 import { tell } from './terminal';
 

@@ -1,13 +1,13 @@
 import * as former from '../check/compat';
 import { type CheckFacts, checkNamed, findingOf } from '../check/inspect';
-import { valueOrSkip } from '../site/fact';
-import { requiredTools, usefulTools } from '../site/facts/tools';
-import type { StepId } from '../site/journal';
-import { authorityFinding } from '../site/rules/certificates';
-import { bannedNodesFinding } from '../site/rules/group';
-import { databaseToolFinding, toolFinding } from '../site/rules/host';
-import { joinedFinding, setsFinding, versionFinding } from '../site/rules/nodes';
-import { attributesFinding, siteFinding } from '../site/rules/xcat';
+import { valueOrSkip } from '../inspection/fact';
+import { requiredTools, usefulTools } from '../inspection/facts/tools';
+import { authorityFinding } from '../inspection/rules/certificates';
+import { bannedNodesFinding } from '../inspection/rules/group';
+import { databaseToolFinding, toolFinding } from '../inspection/rules/host';
+import { joinedFinding, setsFinding, versionFinding } from '../inspection/rules/nodes';
+import { attributesFinding, siteFinding } from '../inspection/rules/xcat';
+import type { StepId } from '../journal/journal';
 
 type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.FormerCheck];
 

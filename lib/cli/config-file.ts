@@ -3,7 +3,7 @@ import type { Command, Option } from 'commander';
 import { decodeText, isGarbled, readSmallFile, textLines } from '../host/files/text-file';
 import { messageOf } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
-import { Refusal } from '../site/refusal';
+import { Refusal } from '../runner/refusal';
 import { allOptions, mayRepeat, warn } from './arguments';
 
 /** The default configuration file, for options that are the same at every run. */

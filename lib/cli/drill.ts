@@ -1,6 +1,6 @@
 import { Drill, type DrillReport, stepTitles } from '../failover/drill/drill';
 import type { DrillPlan } from '../failover/drill/plan';
-import type { Options } from '../site/options';
+import type { Options } from '../options';
 import { pathsDetachedBy } from './callers';
 import { exit } from './command';
 import type { Driver } from './driver';

@@ -1,9 +1,9 @@
 import { staticHostname } from '../host/names/static-hostname';
 import { maskKeys } from '../ocf/secrets';
+import type { Options } from '../options';
+import { Interrupted, Refusal } from '../runner/refusal';
+import type { Reporter, Waiting } from '../runner/reporter';
 import { withExclusiveLock } from '../setup/setup';
-import type { Options } from '../site/options';
-import { Interrupted, Refusal } from '../site/refusal';
-import type { Reporter, Waiting } from '../site/reporter';
 import { checkCallers, type SwitchedPath } from './callers';
 import { describeError, type ErrorReport } from './errors';
 import { JsonReporter } from './json';

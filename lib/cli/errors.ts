@@ -1,5 +1,5 @@
 import { messageOf } from '../ocf/failure';
-import { Interrupted, Refusal, SetupFailure } from '../site/refusal';
+import { Interrupted, Refusal, SetupFailure } from '../runner/refusal';
 import { exit } from './command';
 
 /** How a command reports an error. */

@@ -11,9 +11,9 @@ import {
 import type { FailoverPlan } from '../failover/plan';
 import { holdersWarning, requestsWarning, waitForRequests } from '../failover/requests';
 import { Failure, messageOf } from '../ocf/failure';
+import { type Options, type OptionTexts, optionTable } from '../options';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { flagsOf, optionValues } from '../setup/read-options';
-import { type Options, type OptionTexts, optionTable } from '../site/options';
 import { pathsDetachedBy } from './callers';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { performDrill } from './drill';

@@ -1,5 +1,5 @@
 import { type Command, Help } from 'commander';
-import type { OptionName } from '../site/options';
+import type { OptionName } from '../options';
 
 /** The set-up's options by their heading in the help. Those that are not listed come last. */
 const furtherGroups: Readonly<Record<string, readonly OptionName[]>> = {

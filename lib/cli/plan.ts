@@ -1,5 +1,5 @@
-import type { CheckedStep } from '../steps/runner';
-import { detailOf, type StepPlan } from '../steps/step';
+import type { CheckedStep } from '../runner/runner';
+import { detailOf, type StepPlan } from '../runner/step';
 
 /** The question that confirms a plan. */
 export const planQuestion = 'Run the steps marked [to do]?';

@@ -1,4 +1,4 @@
-import type { Reporter, StepResult, Waiting } from '../site/reporter';
+import type { Reporter, StepResult, Waiting } from '../runner/reporter';
 import { coloured, eraseLine, type Terminal } from './terminal';
 
 /** The interval between progress lines when the output is not a terminal. */

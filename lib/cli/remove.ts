@@ -1,12 +1,12 @@
 import type { Command } from 'commander';
 import { planOf } from '../backup/restore/plan';
+import { Journal } from '../journal/journal';
+import type { Options } from '../options';
+import { checkPlan, performRemoval, plannedWarnings } from '../runner/runner';
+import type { RemovalContext } from '../runner/step';
 import { removalPlan } from '../setup/plan';
 import { lossesOf, prepareRemoval } from '../setup/removal';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
-import { Journal } from '../site/journal';
-import type { Options } from '../site/options';
-import { checkPlan, performRemoval, plannedWarnings } from '../steps/runner';
-import type { RemovalContext } from '../steps/step';
 import { attachedSet } from '../xcat/attached';
 import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
 import { addSubcommand } from './command';

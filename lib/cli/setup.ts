@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { awaitJoin } from '../cluster/state/joining';
+import type { OptionTexts, SetupOptions } from '../options';
+import { Refusal } from '../runner/refusal';
 import { completeOptions, takenText } from '../setup/known-options';
 import { lacksRequired, readOptions } from '../setup/read-options';
 import { withFormerAddress } from '../setup/resolve-options';
-import type { OptionTexts, SetupOptions } from '../site/options';
-import { Refusal } from '../site/refusal';
 import { addBackupCommand } from './backup';
 import { addCheckCommand } from './check';
 import { addOptions, givenTexts, newProgram, runProgram, usageError } from './command';

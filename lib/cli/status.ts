@@ -1,14 +1,14 @@
 import type { Command } from 'commander';
 import { elapsedSeconds, type LastMove, type MoveEvent } from '../check/status/last-move';
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
-import { remedyText } from '../cluster/remedy';
 import { isInTransition } from '../cluster/state/situation';
+import { type Finding, findingLines, findingText } from '../findings/finding';
+import { remedyText } from '../findings/remedy';
+import { replicationText } from '../inspection/rules/replication';
 import { maskKeys } from '../ocf/secrets';
 import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
 import { localTime } from '../pacemaker/time';
 import { readinessText } from '../readiness/verdict';
-import { type Finding, findingLines, findingText } from '../site/finding';
-import { replicationText } from '../site/rules/replication';
 import { addReadOnlyCommand } from './command';
 import { publishFile, statusAsMetrics } from './metrics';
 import { coloured, print, standardTerminal, type Terminal } from './terminal';

@@ -4,6 +4,8 @@ import { disableAtBoot, stopUnit } from '../host/programs/units';
 import { remembersWithPrefix } from '../host/run-state';
 import { detach } from '../host/storage/attaching';
 import type { Attachment } from '../host/storage/attachment';
+import { configuredSettings } from '../inspection/facts/settings';
+import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
@@ -13,8 +15,6 @@ import { roleFiles } from '../services/data/role-files';
 import { cleanUpNfsAtBoot } from '../services/nfs/stop';
 import { ownedUnitNames } from '../services/selection';
 import { roleOwnedUnits } from '../services/unit-settings';
-import { configuredSettings } from '../site/facts/settings';
-import { Journal } from '../site/journal';
 import { servicesLeftToActiveNode } from './passive-node';
 
 /** The boot cleanup that xcatha-tidy.service runs before anything can use xCAT's data. Returns the exit code. */

@@ -38,7 +38,7 @@ export async function runCompareTimer(say: (line: string) => void): Promise<void
 /** A passive node keeps its exports withdrawn. The active one does what the set-up of another node asks for. */
 async function doDutyOfRole(say: (line: string) => void): Promise<void> {
   if (attachedSet() === undefined) return (await import('./passive-exports.js')).withdrawStaleExports(say);
-  const { serveRequests: serve } = await import('../steps/relay/channel.js');
+  const { serveRequests: serve } = await import('../runner/relay/channel.js');
   await serve(async (node, request) => (await import('../setup/relay/requests.js')).handleRequest(node, request));
 }
 

@@ -1,9 +1,9 @@
 import { clusterSituation } from '../cluster/state/situation';
 import { replaceFile } from '../host/files/atomic-file';
 import { lockHolder } from '../host/lock';
+import { Journal, lockFile } from '../journal/journal';
 import { listedAttachments } from '../setup/steps/late-files';
-import { Journal, lockFile } from '../site/journal';
-import { coveredWriters, localChangesText } from '../steps/switch/covered';
+import { coveredWriters, localChangesText } from '../transfer/switch/covered';
 import { forgetListings, listingFiles, uncollectedFiles } from '../xcat/records/listings';
 
 /**

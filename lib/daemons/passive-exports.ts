@@ -1,6 +1,8 @@
 import { configuredExports, currentExports, type NfsExport } from '../host/exports';
 import { isBelow } from '../host/files/paths';
 import { disableAtBoot, isEnabledAtBoot } from '../host/programs/units';
+import { configuredSettings } from '../inspection/facts/settings';
+import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
 import { savedCib } from '../pacemaker/access';
 import { clusterProperty, isTrue } from '../pacemaker/cib';
@@ -8,8 +10,6 @@ import { enabledExports, withdrawExports } from '../services/nfs/exports';
 import { withNfsSaveLock } from '../services/nfs/saved-clients';
 import { stopServer } from '../services/nfs/server';
 import { exportsBelongToRole, hasExportsMark, nfs, reexport } from '../services/nfs/service';
-import { configuredSettings } from '../site/facts/settings';
-import { Journal } from '../site/journal';
 import { attachedSet } from '../xcat/attached';
 import { servicesLeftToActiveNode } from './passive-node';
 

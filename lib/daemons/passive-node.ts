@@ -2,13 +2,13 @@ import { registeredParameters } from '../cluster/state/group';
 import { lockHolder } from '../host/lock';
 import { isEnabledAtBoot } from '../host/programs/units';
 import { attachmentState } from '../host/storage/attachment';
+import { configuredSettings } from '../inspection/facts/settings';
+import { lockFile } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
 import { savedCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { ServiceName } from '../services/catalogue';
 import { requestedByParameters, serviceResources } from '../services/required/role-services';
-import { configuredSettings } from '../site/facts/settings';
-import { lockFile } from '../site/journal';
 import { attachedSet } from '../xcat/attached';
 import { isSetUp } from '../xcat/records/local-set';
 

@@ -1,7 +1,7 @@
 import { cleanupOf, groupId } from '../cluster/configuration/model';
-import { remedyText } from '../cluster/remedy';
 import { isSameMove, type MoveConstraint, moveConstraints, otherMoveText } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/situation';
+import { remedyText } from '../findings/remedy';
 import { forget, recall, remember } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';

@@ -1,21 +1,21 @@
 import { groupId } from '../cluster/configuration/model';
 import { type MoveConstraint, registeredParameters, stoppedOnPurpose } from '../cluster/state/group';
-import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
-import { queryCib } from '../pacemaker/access';
-import { answersTo, valueIfKnown } from '../site/fact';
-import { type Cluster, requiredCluster } from '../site/facts/cluster';
-import type { Forecast } from '../site/facts/forecast';
-import { findingMessage, mergeFindings } from '../site/finding';
+import { findingMessage, mergeFindings } from '../findings/finding';
+import { answersTo, valueIfKnown } from '../inspection/fact';
+import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
+import type { Forecast } from '../inspection/facts/forecast';
+import { siteQuestions } from '../inspection/questions';
 import {
   groupObstacles,
   type Obstacle,
   startObstacle,
   successors,
   takeoverObstacles,
-} from '../site/rules/takeover-obstacles';
-import { type DataFacts, startObstacles } from '../site/rules/unfinished-data';
-import { siteQuestions } from '../site/site';
+} from '../inspection/rules/takeover-obstacles';
+import { type DataFacts, startObstacles } from '../inspection/rules/unfinished-data';
+import type { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import { queryCib } from '../pacemaker/access';
 import { alreadyThereFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
 import type { Direction } from './plan';
 

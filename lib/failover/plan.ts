@@ -1,4 +1,4 @@
-import type { Reporter } from '../site/reporter';
+import type { Reporter } from '../runner/reporter';
 
 /** Whether this node is to become the management node, or to give that up. */
 export type Direction = 'activate' | 'deactivate';

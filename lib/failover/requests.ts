@@ -1,11 +1,11 @@
 import { line, listOf } from '../host/files/shape';
 import { endangeredProcesses } from '../host/storage/disk-holders';
+import { holdersText } from '../inspection/rules/data';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { readRecords } from '../pacemaker/attribute-records';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/xcatd/requests';
-import { holdersText } from '../site/rules/data';
 import { attachedSet } from '../xcat/attached';
 import type { FailoverPlan } from './plan';
 

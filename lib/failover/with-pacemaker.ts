@@ -4,15 +4,15 @@ import { isSameMove, moveConstraints } from '../cluster/state/group';
 import { clusterSituation, failedText, isInTransition, type Situation } from '../cluster/state/situation';
 import { unitFindings } from '../features/units/checks';
 import { unitStates, unitTimeouts } from '../features/units/resources';
+import { findingMessage, findingText } from '../findings/finding';
+import { forecastMove } from '../inspection/facts/forecast';
+import { nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { clusterAtRest, queryCib } from '../pacemaker/access';
 import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
-import { forecastMove } from '../site/facts/forecast';
-import { findingMessage, findingText } from '../site/finding';
-import { nodeFinding } from '../site/rules/takeover-obstacles';
-import { runStage } from '../steps/runner';
+import { runStage } from '../runner/runner';
 import {
   clearCommand,
   clearConstraint,

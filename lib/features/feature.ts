@@ -1,14 +1,14 @@
 import type { ClusterOptions, Companion } from '../cluster/configuration/model';
 import type { Retired, stillRegistered } from '../cluster/state/retired';
 import type { VirtualAddress } from '../host/network/virtual-address';
+import type { Cluster } from '../inspection/facts/cluster';
+import type { Settings } from '../inspection/facts/settings';
+import type { StorageFacts } from '../inspection/facts/shared-directory';
 import type { Deadline } from '../ocf/deadline';
 import { printable } from '../ocf/parameters';
+import type { Options, OptionTexts } from '../options';
 import type { Cib } from '../pacemaker/cib';
-import type { Cluster } from '../site/facts/cluster';
-import type { Settings } from '../site/facts/settings';
-import type { StorageFacts } from '../site/facts/shared-directory';
-import type { Options, OptionTexts } from '../site/options';
-import type { SetupContext } from '../steps/step';
+import type { SetupContext } from '../runner/step';
 import type { NodeRecord } from '../xcat/records/node-record';
 
 /**

@@ -1,7 +1,7 @@
+import { type Finding, mergeFindings, ok } from '../findings/finding';
+import { type Answers, NotApplicable, once, valueIfKnown } from '../inspection/fact';
+import { type Check, check, type SiteQuestions } from '../inspection/questions';
 import type { Deadline } from '../ocf/deadline';
-import { type Answers, NotApplicable, once, valueIfKnown } from '../site/fact';
-import { type Finding, mergeFindings, ok } from '../site/finding';
-import { type Check, check, type SiteQuestions } from '../site/site';
 import { readReadiness } from './exchange';
 import { type Readiness, readinessText } from './verdict';
 

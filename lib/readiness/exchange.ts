@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
+import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
+import { forecastLoss } from '../inspection/facts/forecast';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
-import { type Cluster, passiveNodes } from '../site/facts/cluster';
-import { forecastLoss } from '../site/facts/forecast';
 import { isIncomplete, readVerdicts } from './messages';
 import { notReportingFinding, type Published, type Readiness, readinessOf } from './verdict';
 

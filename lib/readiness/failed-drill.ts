@@ -1,8 +1,8 @@
-import { remedy } from '../cluster/remedy';
+import { type Finding, warning } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { maskKeys } from '../ocf/secrets';
 import { runTool, runToolOk } from '../pacemaker/access';
 import { type Cib, permanentAttributes } from '../pacemaker/cib';
-import { type Finding, warning } from '../site/finding';
 
 // A drill that has failed on a node is noted in a permanent attribute of that node, which outlasts a reboot and shows on both nodes.
 

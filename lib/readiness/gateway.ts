@@ -1,10 +1,10 @@
+import { type Finding, problem } from '../findings/finding';
 import { readLocalFile } from '../host/files/local-file';
 import { address, fields, flag, listOf, number } from '../host/files/shape';
 import type { HeldAddress } from '../host/network/addresses';
 import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
 import { masquerades, sourceNatRules } from '../host/network/source-nat';
 import type { Deadline } from '../ocf/deadline';
-import { type Finding, problem } from '../site/finding';
 import { isEnabled, readTable } from '../xcat/client';
 import { xcatmasterKeyword } from '../xcat/tables';
 

@@ -1,3 +1,4 @@
+import { type Finding, severities } from '../findings/finding';
 import {
   anyText,
   anything,
@@ -18,7 +19,6 @@ import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../pacemaker/node-attributes';
-import { type Finding, severities } from '../site/finding';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
 //

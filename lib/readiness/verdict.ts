@@ -1,8 +1,8 @@
 import { operations } from '../cluster/state/history';
-import { type Cluster, passiveNodes } from '../site/facts/cluster';
-import type { Forecast } from '../site/facts/forecast';
-import { ageText, type Finding, warning } from '../site/finding';
-import { nodeFinding, takeoverObstacles } from '../site/rules/takeover-obstacles';
+import { ageText, type Finding, warning } from '../findings/finding';
+import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
+import type { Forecast } from '../inspection/facts/forecast';
+import { nodeFinding, takeoverObstacles } from '../inspection/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
 import { failedDrillFinding, failedDrillId } from './failed-drill';
 import { isIncomplete, staleSeconds, type Verdict } from './messages';

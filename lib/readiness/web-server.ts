@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { type Finding, listText, problem, sampleText } from '../findings/finding';
 import { namesIn } from '../host/files/local-file';
 import { isBelow, linkTarget } from '../host/files/paths';
 import { anyText, fields, line, listOf, matching, number, optional } from '../host/files/shape';
@@ -9,10 +10,9 @@ import { familyOf, sameIp } from '../host/network/ip-address';
 import { acceptsConnections } from '../host/network/service-requests';
 import type { Port } from '../host/network/sockets';
 import { type ApacheConfiguration, apacheConfiguration, type Directive } from '../host/programs/apache';
+import { type Settings, virtualAddressesOf } from '../inspection/facts/settings';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
-import { type Settings, virtualAddressesOf } from '../site/facts/settings';
-import { type Finding, listText, problem, sampleText } from '../site/finding';
 import { readTable } from '../xcat/client';
 import { configuredPaths } from '../xcat/data-paths';
 import { enabledRows, readSeveralTables } from '../xcat/references/rows';

@@ -6,8 +6,8 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
-import { Refusal } from '../site/refusal';
-import { isActiveHere, type SetupContext, type StepRun } from '../steps/step';
+import { Refusal } from '../runner/refusal';
+import { isActiveHere, type SetupContext, type StepRun } from '../runner/step';
 import type { DatabaseEngine } from '../xcat/layout';
 
 const queryLimitMs = 60_000;

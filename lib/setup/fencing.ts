@@ -4,12 +4,12 @@ import { plannedFencing } from '../cluster/configuration/arbiter';
 import { exposedSecretWarnings, type FenceRequest, strippedValueWarnings } from '../cluster/configuration/fencing';
 import { unusedDevices } from '../cluster/fencing/gaps';
 import { isArbitrated } from '../cluster/fencing/plan';
-import { remedyText } from '../cluster/remedy';
+import { remedyText } from '../findings/remedy';
 import type { Deadline } from '../ocf/deadline';
+import type { SetupOptions } from '../options';
 import { type Cib, findResource } from '../pacemaker/cib';
 import { fenceId } from '../pacemaker/fencing/devices';
 import { levelsFor, readFencing } from '../pacemaker/fencing/topology';
-import type { SetupOptions } from '../site/options';
 
 /**
  * Checks the fencing that the registration will lead to, and returns warnings.

@@ -1,7 +1,7 @@
 import { Deadline } from '../ocf/deadline';
 import { reportPath } from '../shared-data/flush-report';
 import { heartbeatPath } from '../shared-data/owner-record';
-import { removeRecord } from '../steps/copy';
+import { removeRecord } from '../transfer/copy';
 import { type NodeRecord, nodeRecordFile } from '../xcat/records/node-record';
 
 // The per-node records in the shared directory. The node that has it mounted writes them, also on behalf of other nodes.

@@ -2,7 +2,7 @@ import { drbd, releaseDrbd, removeDrbd } from '../features/drbd/steps';
 import { extraVips } from '../features/extra-vips/steps';
 import { shares } from '../features/shares/steps';
 import { restoreUnitLinks, units } from '../features/units/steps';
-import type { RemovalStep, Step } from '../steps/step';
+import type { RemovalStep, Step } from '../runner/step';
 import { pendingOptions } from './compat/pending-options';
 import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activation';
 import { hostsEntry } from './steps/address-change';

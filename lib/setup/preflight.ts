@@ -21,29 +21,20 @@ import { preliminaryDrbdStep } from '../features/drbd/steps';
 import { examineExtraVips } from '../features/extra-vips/preflight';
 import { resolveShares, type ShareFacts } from '../features/shares/preflight';
 import { resolveUnits } from '../features/units/preflight';
+import { type Finding, findingMessage, isProblem, listText } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
 import type { HeldAddress } from '../host/network/addresses';
 import { addressPlacement } from '../host/network/claim';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
 import type { AttachMode } from '../host/storage/attachment';
 import { mountAt } from '../host/storage/mounts';
-import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
-import type { Log } from '../ocf/log';
-import { findResource } from '../pacemaker/cib';
-import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
-import { firewallWarnings } from '../readiness/firewall';
-import { requiredValue, valueIfKnown, valueOrSkip } from '../site/fact';
-import { type Cluster, requiredCluster } from '../site/facts/cluster';
-import { clusterAddresses } from '../site/facts/host-addresses';
-import type { StorageFacts } from '../site/facts/shared-directory';
-import { usefulTools } from '../site/facts/tools';
-import { versionsHere } from '../site/facts/versions';
-import { type Finding, findingMessage, isProblem, listText } from '../site/finding';
-import { Journal } from '../site/journal';
-import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../site/options';
-import { Refusal, XcatMissing } from '../site/refusal';
-import type { Waiting } from '../site/reporter';
+import { requiredValue, valueIfKnown, valueOrSkip } from '../inspection/fact';
+import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
+import { clusterAddresses } from '../inspection/facts/host-addresses';
+import type { StorageFacts } from '../inspection/facts/shared-directory';
+import { usefulTools } from '../inspection/facts/tools';
+import { versionsHere } from '../inspection/facts/versions';
+import { setupQuestions } from '../inspection/questions';
 import {
   crashProblem,
   dataSetProblem,
@@ -53,7 +44,7 @@ import {
   nodeNamesProblem,
   notMountedProblem,
   vipPlacementProblem,
-} from '../site/rules/admission';
+} from '../inspection/rules/admission';
 import {
   accountWarnings,
   databaseProblem,
@@ -61,25 +52,40 @@ import {
   joinProblems,
   nodesProblem,
   withoutRemovedNodes,
-} from '../site/rules/agreement';
-import { conflicts, nodeNamesFinding, quorumDeviceFinding, releaseFinding, unlistedNodes } from '../site/rules/cluster';
-import { unsharedFindings } from '../site/rules/data';
-import { unsafeRepairProblem } from '../site/rules/device';
-import { keaDdnsFinding } from '../site/rules/dhcp';
-import { selinuxFinding, toolFinding } from '../site/rules/host';
-import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../site/rules/mounts';
-import { resolverFinding } from '../site/rules/names';
-import { engineProblem, leftBehindProblem } from '../site/rules/own-xcat';
-import { exportsFinding, namedVariantFinding } from '../site/rules/services';
-import { accessFindings, directoryFinding, symlinkFinding } from '../site/rules/storage';
-import { quorumFinding } from '../site/rules/survival';
-import { startupFinding } from '../site/rules/takeover-obstacles';
-import { bootAddressFinding } from '../site/rules/vip';
-import { setupQuestions } from '../site/site';
-import { OwnerLease } from '../steps/owner-lease';
-import { relayedView } from '../steps/relay/active-node';
-import type { RelayedView } from '../steps/relay/protocol';
-import { type Extras, isNewHost, type Preliminary, type SetupContext } from '../steps/step';
+} from '../inspection/rules/agreement';
+import {
+  conflicts,
+  nodeNamesFinding,
+  quorumDeviceFinding,
+  releaseFinding,
+  unlistedNodes,
+} from '../inspection/rules/cluster';
+import { unsharedFindings } from '../inspection/rules/data';
+import { unsafeRepairProblem } from '../inspection/rules/device';
+import { keaDdnsFinding } from '../inspection/rules/dhcp';
+import { selinuxFinding, toolFinding } from '../inspection/rules/host';
+import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../inspection/rules/mounts';
+import { resolverFinding } from '../inspection/rules/names';
+import { engineProblem, leftBehindProblem } from '../inspection/rules/own-xcat';
+import { exportsFinding, namedVariantFinding } from '../inspection/rules/services';
+import { accessFindings, directoryFinding, symlinkFinding } from '../inspection/rules/storage';
+import { quorumFinding } from '../inspection/rules/survival';
+import { startupFinding } from '../inspection/rules/takeover-obstacles';
+import { bootAddressFinding } from '../inspection/rules/vip';
+import { Journal } from '../journal/journal';
+import { Deadline } from '../ocf/deadline';
+import { messageOf } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../options';
+import { findResource } from '../pacemaker/cib';
+import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
+import { firewallWarnings } from '../readiness/firewall';
+import { OwnerLease } from '../runner/owner-lease';
+import { Refusal, XcatMissing } from '../runner/refusal';
+import { relayedView } from '../runner/relay/active-node';
+import type { RelayedView } from '../runner/relay/protocol';
+import type { Waiting } from '../runner/reporter';
+import { type Extras, isNewHost, type Preliminary, type SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';

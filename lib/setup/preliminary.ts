@@ -1,12 +1,12 @@
 import { registerFencing } from '../cluster/change/early-fencing';
 import { examineFencing } from '../cluster/change/fencing-requirements';
 import { fencesOf } from '../cluster/configuration/fencing';
+import type { Cluster } from '../inspection/facts/cluster';
+import type { SetupOptions } from '../options';
 import { clusterAtRest } from '../pacemaker/access';
 import { fenceId, hasWatchdog } from '../pacemaker/fencing/devices';
-import type { Cluster } from '../site/facts/cluster';
-import type { SetupOptions } from '../site/options';
-import { performUnjournaled } from '../steps/runner';
-import { type Preliminary, StepPlan } from '../steps/step';
+import { performUnjournaled } from '../runner/runner';
+import { type Preliminary, StepPlan } from '../runner/step';
 
 /** Longer than any storage resource takes to start. */
 const startMs = 900_000;

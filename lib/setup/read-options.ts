@@ -9,8 +9,8 @@ import {
   type OptionTexts,
   optionTable,
   type SetupOptions,
-} from '../site/options';
-import { Refusal } from '../site/refusal';
+} from '../options';
+import { Refusal } from '../runner/refusal';
 
 // Converts between the options' texts and their values, by the rows of the option table.
 

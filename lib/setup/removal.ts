@@ -5,28 +5,28 @@ import { outdatedPaths, retireCommand } from '../cluster/state/retired';
 import { mountedElsewhere } from '../cluster/state/storage';
 import { recordedExtraVips } from '../features/extra-vips/preflight';
 import { isBelow, outermostPaths, trimSlash } from '../host/files/paths';
-import { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
-import type { Log } from '../ocf/log';
-import { wordsOf } from '../ocf/parameters';
-import { type Cib, primitives, valuesOf } from '../pacemaker/cib';
-import { sharedServiceDirectories } from '../services/data/directories';
-import { requiredValue } from '../site/fact';
-import { requiredCluster } from '../site/facts/cluster';
-import { Journal } from '../site/journal';
-import { Refusal } from '../site/refusal';
-import { savedProgress } from '../site/removal-progress';
+import { requiredValue } from '../inspection/fact';
+import { requiredCluster } from '../inspection/facts/cluster';
+import { siteQuestions } from '../inspection/questions';
 import {
   abandonProblem,
   isReplaced,
   lostStorageAdvice,
   type RemovalState,
   removalProblem,
-} from '../site/rules/removal';
-import { siteQuestions } from '../site/site';
-import { existsOnStorage } from '../steps/copy';
-import { OwnerLease } from '../steps/owner-lease';
-import type { RemovalContext } from '../steps/step';
+} from '../inspection/rules/removal';
+import { Journal } from '../journal/journal';
+import { savedProgress } from '../journal/removal-progress';
+import { Deadline } from '../ocf/deadline';
+import { Failure } from '../ocf/failure';
+import type { Log } from '../ocf/log';
+import { wordsOf } from '../ocf/parameters';
+import { type Cib, primitives, valuesOf } from '../pacemaker/cib';
+import { OwnerLease } from '../runner/owner-lease';
+import { Refusal } from '../runner/refusal';
+import type { RemovalContext } from '../runner/step';
+import { sharedServiceDirectories } from '../services/data/directories';
+import { existsOnStorage } from '../transfer/copy';
 import { currentAttachments } from '../xcat/attached';
 import { attachmentsOf, standardPaths } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';

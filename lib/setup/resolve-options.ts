@@ -1,12 +1,12 @@
 import { fileSystemOf, withDevicePath } from '../cluster/configuration/storage';
 import { registeredParameters } from '../cluster/state/group';
+import { type Finding, problem } from '../findings/finding';
 import { ownNameOf } from '../host/names/name-service';
+import { toChange, toChangeAddress } from '../inspection/rules/agreement';
+import { Journal } from '../journal/journal';
+import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../options';
 import { queryCib } from '../pacemaker/access';
-import { type Finding, problem } from '../site/finding';
-import { Journal } from '../site/journal';
-import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../site/options';
-import { Refusal } from '../site/refusal';
-import { toChange, toChangeAddress } from '../site/rules/agreement';
+import { Refusal } from '../runner/refusal';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { optionKey, rowsWith } from './read-options';
 

@@ -1,9 +1,9 @@
 import { provisionFor } from '../database/provisions';
+import { type Finding, isProblem } from '../findings/finding';
+import { databaseTool, driverTool, moduleFacts, requiredTools, rsync, tar, toolFacts } from '../inspection/facts/tools';
+import { toolFinding } from '../inspection/rules/host';
 import type { Deadline } from '../ocf/deadline';
-import { databaseTool, driverTool, moduleFacts, requiredTools, rsync, tar, toolFacts } from '../site/facts/tools';
-import { type Finding, isProblem } from '../site/finding';
-import type { SetupOptions } from '../site/options';
-import { toolFinding } from '../site/rules/host';
+import type { SetupOptions } from '../options';
 import type { DatabaseLocation } from '../xcat/cfgloc';
 
 /**

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { conflictProblem } from '../../lib/features/drbd/admission';
 import { examineDisk } from '../../lib/features/drbd/preflight';
+import { findingText } from '../../lib/findings/finding';
 import { blockDevice } from '../../lib/host/storage/block-device';
-import { findingText } from '../../lib/site/finding';
 import { run } from '../lab/host';
 
 // Which disks --drbd takes, on loop devices. Nothing here needs DRBD.

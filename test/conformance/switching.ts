@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
-import { finishCopy } from '../../lib/steps/copy';
-import { isUpdatedInPlace, untouchedMountWarnings, updateInPlace } from '../../lib/steps/local-copy';
-import { localSpaceProblem } from '../../lib/steps/local-space';
-import { collectCovered, coveredWriters, listLocal } from '../../lib/steps/switch/covered';
+import { finishCopy } from '../../lib/transfer/copy';
+import { isUpdatedInPlace, untouchedMountWarnings, updateInPlace } from '../../lib/transfer/local-copy';
+import { localSpaceProblem } from '../../lib/transfer/local-space';
+import { collectCovered, coveredWriters, listLocal } from '../../lib/transfer/switch/covered';
 import { waitUntil } from '../lab/processes';
-import { filesIn, startWriter, switchedPath } from '../unit/steps/switch/support';
 import { sourceTree } from '../unit/support';
+import { filesIn, startWriter, switchedPath } from '../unit/transfer/switch/support';
 
 // switching.test.ts runs this in a mount namespace of its own.
 setFileTimeout(300_000);

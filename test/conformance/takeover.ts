@@ -1,13 +1,13 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { clusterSituation } from '../../lib/cluster/state/situation';
+import { findingText } from '../../lib/findings/finding';
 import { runStateDirectory } from '../../lib/host/run-state';
+import { forecastLoss, forecastMove, type Move } from '../../lib/inspection/facts/forecast';
+import { takeoverObstacles } from '../../lib/inspection/rules/takeover-obstacles';
 import { Deadline } from '../../lib/ocf/deadline';
 import { queryCib } from '../../lib/pacemaker/access';
 import { clusterNodes } from '../../lib/pacemaker/cib';
-import { forecastLoss, forecastMove, type Move } from '../../lib/site/facts/forecast';
-import { findingText } from '../../lib/site/finding';
-import { takeoverObstacles } from '../../lib/site/rules/takeover-obstacles';
 import { Random } from '../campaign/random';
 import {
   all,

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'tap';
-import { optionTable } from '../../lib/site/options';
+import { optionTable } from '../../lib/options';
 import { unlistedDirectives } from '../platform/directives';
 import { unlistedInScript, unlistedInSource } from '../platform/scan';
 import { sourceTree } from './support';
@@ -36,7 +36,7 @@ const notUsed: Readonly<Record<string, string>> = {
   'lib/host/storage/drbd-configuration.ts': '-a -i -t --fencing-attribute --master-id --timeout',
   'lib/readiness/facts.ts': 'true',
   'lib/services/dhcp/placement.ts': 'brctl',
-  'lib/site/rules/host.ts': 'NTPSynchronized=yes',
+  'lib/inspection/rules/host.ts': 'NTPSynchronized=yes',
   'lib/xcat/database-servers.ts': 'pg_ctlcluster',
   // Values.
   'lib/cluster/configuration/arbiter.ts': '-1',
@@ -54,9 +54,7 @@ function read(file: string): string {
 }
 
 test('the source uses only listed programs, options and directives', async (t) => {
-  const files = ['agents', 'lib']
-    .flatMap(filesIn)
-    .filter((file) => file.endsWith('.ts') && file !== 'lib/site/options.ts');
+  const files = ['agents', 'lib'].flatMap(filesIn).filter((file) => file.endsWith('.ts') && file !== 'lib/options.ts');
   const unlisted = files.flatMap((file) =>
     unlistedInSource(read(file), passesOptionsTo[file], ownOptions)
       .filter((word) => !notUsed[file]?.split(' ').includes(word))

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import { type Finding, findingText } from '../../lib/findings/finding';
 import { Failure } from '../../lib/ocf/failure';
 import type { ActionLog } from '../../lib/ocf/log';
-import { type Finding, findingText } from '../../lib/site/finding';
 
 /** The top of the source tree, seen from the compiled tests in build/js. */
 export const sourceTree = join(__dirname, '..', '..', '..', '..');

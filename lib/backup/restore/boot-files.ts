@@ -8,7 +8,7 @@ import { literalPattern } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateDirectory, roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
-import type { StepIo } from '../../steps/step';
+import type { StepIo } from '../../runner/step';
 import { parseTable, type SiteTable, siteOf } from '../../xcat/client';
 import { nodeRange } from '../../xcat/node-range';
 import { bootFilePaths, nodesOfBootFiles, tftpPlaces } from '../../xcat/references/boot-files';

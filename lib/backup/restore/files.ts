@@ -7,6 +7,7 @@ import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { roleStateDirectory } from '../../role-state/role-state';
+import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { type DataMemo, data, isOwnData, manifestOf } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
 import {
@@ -18,9 +19,8 @@ import {
   removeEmptyParents,
   removeIncoming,
   removeRecord,
-} from '../../steps/copy';
-import { localSize, spaceProblem } from '../../steps/space';
-import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
+} from '../../transfer/copy';
+import { localSize, spaceProblem } from '../../transfer/space';
 import { attachedSet } from '../../xcat/attached';
 import { recordsDirectory } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';

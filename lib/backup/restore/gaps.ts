@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { needsActivation, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { readTable } from '../../xcat/client';
 import { type MissingFile, missingAdvice, missingFiles, missingLines, neededFiles } from '../../xcat/files/missing';
 import { readFileTables } from '../../xcat/files/table-files';

@@ -2,16 +2,16 @@ import { join } from 'node:path';
 import { writeStopped } from '../../cluster/change/resource-settings';
 import { groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
-import { remedyText } from '../../cluster/remedy';
 import { stoppedOnPurpose } from '../../cluster/state/group';
 import { clusterSituation } from '../../cluster/state/situation';
+import { remedyText } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import { ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { findResource, parseCib, primitives } from '../../pacemaker/cib';
-import { needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { needsActivation, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { attachedSet } from '../../xcat/attached';
 
 // If the hosts are still set up, the cluster configuration is kept, and the group is only stopped during the restore.

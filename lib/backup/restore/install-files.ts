@@ -6,7 +6,7 @@ import { findPaths } from '../../host/files/find';
 import { isSkipped } from '../../host/files/path-lookup';
 import { isBelow, isThere } from '../../host/files/paths';
 import { run, runOk } from '../../host/programs/run';
-import { flushStorage, removeEmptyParents } from '../../steps/copy';
+import { flushStorage, removeEmptyParents } from '../../transfer/copy';
 
 // Installs extracted files among the host's own, and rolls that back. The `staging` and `copies` directories hold each file under its
 // absolute path. Copies are not kept beside the originals, where a wildcard or a *.d directory would pick them up.

@@ -1,11 +1,11 @@
 import { features } from '../../features/features';
+import type { StepId } from '../../journal/journal';
+import { needsActivation, type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { isDataUsed, overwriteProblem } from '../../runner/used-data';
 import { plan } from '../../setup/plan';
 import type { PlanOf } from '../../setup/setup';
 import { addressPlan } from '../../setup/steps/address-change';
 import { planAttributes } from '../../setup/steps/attributes';
-import type { StepId } from '../../site/journal';
-import { needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
-import { isDataUsed, overwriteProblem } from '../../steps/used-data';
 import { isServerPath } from '../../xcat/layout';
 import { copyLocalData, localPathsContext, restoreFiles, restoreOf } from './files';
 import { gapWarnings, listMissing } from './gaps';

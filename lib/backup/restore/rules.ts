@@ -1,14 +1,14 @@
 import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
-import { remedy } from '../../cluster/remedy';
 import { registeredParameters, stoppedOnPurpose } from '../../cluster/state/group';
 import { isStarted } from '../../cluster/state/situation';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { readDrbdRecord } from '../../features/drbd/record';
-import type { Cluster } from '../../site/facts/cluster';
-import type { StorageFacts } from '../../site/facts/shared-directory';
-import { type Finding, problem } from '../../site/finding';
-import type { SetupOptions } from '../../site/options';
+import { type Finding, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
+import type { Cluster } from '../../inspection/facts/cluster';
+import type { StorageFacts } from '../../inspection/facts/shared-directory';
+import type { SetupOptions } from '../../options';
 
 // Whether a restore may begin: the data is really gone, and this node sees the storage that is to replace it.
 

@@ -1,8 +1,8 @@
 import { readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { attempt, messageOf } from '../../ocf/failure';
-import type { RestoreRequest } from '../../site/options';
-import { Refusal } from '../../site/refusal';
+import type { RestoreRequest } from '../../options';
+import { Refusal } from '../../runner/refusal';
 import { type BackupIndex, backupsIn, isBackup, readIndex, verifyBackup } from '../format';
 import { CsvScan } from './csv-scan';
 

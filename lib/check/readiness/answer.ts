@@ -1,5 +1,7 @@
 import { uptimeSeconds } from '../../host/clock';
 import { sendProbes } from '../../host/network/firewall-probe';
+import { valueIfKnown } from '../../inspection/fact';
+import { siteQuestions } from '../../inspection/questions';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
@@ -8,8 +10,6 @@ import { readReadiness } from '../../readiness/exchange';
 import { publishAnswer, type TestRequest, withdrawReadiness } from '../../readiness/messages';
 import { probedPorts, publishNeeds } from '../../readiness/needs';
 import { isExemptFromReporting } from '../../readiness/verdict';
-import { valueIfKnown } from '../../site/fact';
-import { siteQuestions } from '../../site/site';
 
 /** For each passive node, the last request that the active node answered, and when (in seconds since boot). */
 export interface Answered {

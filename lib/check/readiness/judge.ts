@@ -1,12 +1,12 @@
+import { ageText, type Finding } from '../../findings/finding';
+import { NotApplicable, valueIfKnown } from '../../inspection/fact';
+import type { Check } from '../../inspection/questions';
+import { promotionObstacles } from '../../inspection/rules/fence-peer';
 import { messageOf } from '../../ocf/failure';
 import { takeoverChecks } from '../../readiness/comparison/checks';
 import type { ReadinessFacts } from '../../readiness/facts';
 import { staleSeconds } from '../../readiness/messages';
 import { readinessRules } from '../../readiness/rules';
-import { NotApplicable, valueIfKnown } from '../../site/fact';
-import { ageText, type Finding } from '../../site/finding';
-import { promotionObstacles } from '../../site/rules/fence-peer';
-import type { Check } from '../../site/site';
 import { type CheckFacts, checkNamed } from '../inspect';
 
 /** The checks of `xcatha-setup check` that determine whether a passive node is ready. */

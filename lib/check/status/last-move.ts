@@ -1,9 +1,9 @@
 import { groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
 import { type ClusterLog, mergeHistory, type Notice } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/situation';
+import type { Cluster } from '../../inspection/facts/cluster';
 import { distinctEvents, isConfirmation } from '../../pacemaker/fencing/history';
 import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
-import type { Cluster } from '../../site/facts/cluster';
 
 /** One event in the timeline of a move. */
 export interface MoveEvent {

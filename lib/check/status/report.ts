@@ -1,6 +1,5 @@
 import { isBesideGroup } from '../../cluster/configuration/followers';
 import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
-import { remedy } from '../../cluster/remedy';
 import { storageIds } from '../../cluster/state/dependencies';
 import { groupFailures } from '../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
@@ -9,8 +8,33 @@ import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
+import { type Finding, mergeFindings } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { isActive } from '../../host/programs/units';
 import { leaseWaits } from '../../host/storage/delays';
+import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { Cluster } from '../../inspection/facts/cluster';
+import { siteSettings } from '../../inspection/facts/own-xcat';
+import { requireXcatd } from '../../inspection/facts/xcat';
+import { isGroupInTransition, isMountedElsewhere, settingsOrSkip, siteQuestions } from '../../inspection/questions';
+import { unlistedFinding, unlistedNodes } from '../../inspection/rules/cluster';
+import { failedDeviceFindings } from '../../inspection/rules/failed-devices';
+import { type OwnRuns, unfinishedRun } from '../../inspection/rules/host';
+import { cleanupWithStorage, probeFinding } from '../../inspection/rules/placement-causes';
+import {
+  copyFinding,
+  isAvailable,
+  outdatedSurvivor,
+  replicaNodes,
+  replicationReport,
+} from '../../inspection/rules/replication';
+import {
+  nodeFinding,
+  shutdownLockFinding,
+  successors,
+  takeoverObstacles,
+} from '../../inspection/rules/takeover-obstacles';
+import { startObstacles, unfinishedData } from '../../inspection/rules/unfinished-data';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { fencingState } from '../../pacemaker/cib';
@@ -20,25 +44,6 @@ import { localTime, localTimeOf } from '../../pacemaker/time';
 import { verdictQuestions } from '../../readiness/check';
 import { retryUnderWay } from '../../services/actions/with-retries';
 import { packagesText } from '../../services/required/required-services';
-import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from '../../site/fact';
-import type { Cluster } from '../../site/facts/cluster';
-import { siteSettings } from '../../site/facts/own-xcat';
-import { requireXcatd } from '../../site/facts/xcat';
-import { type Finding, mergeFindings } from '../../site/finding';
-import { unlistedFinding, unlistedNodes } from '../../site/rules/cluster';
-import { failedDeviceFindings } from '../../site/rules/failed-devices';
-import { type OwnRuns, unfinishedRun } from '../../site/rules/host';
-import { cleanupWithStorage, probeFinding } from '../../site/rules/placement-causes';
-import {
-  copyFinding,
-  isAvailable,
-  outdatedSurvivor,
-  replicaNodes,
-  replicationReport,
-} from '../../site/rules/replication';
-import { nodeFinding, shutdownLockFinding, successors, takeoverObstacles } from '../../site/rules/takeover-obstacles';
-import { startObstacles, unfinishedData } from '../../site/rules/unfinished-data';
-import { isGroupInTransition, isMountedElsewhere, settingsOrSkip, siteQuestions } from '../../site/site';
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { findStuckBoots, hostClock, stuckBootReport } from '../stuck-boots';

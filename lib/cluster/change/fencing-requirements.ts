@@ -1,3 +1,4 @@
+import { remedyText } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
 import { type Cib, clusterNodes, fencingState } from '../../pacemaker/cib';
@@ -8,7 +9,6 @@ import { plannedFencing } from '../configuration/arbiter';
 import type { FenceRequest } from '../configuration/fencing';
 import { fencingGap } from '../fencing/gaps';
 import { inspectDevice, inspectDevices } from '../fencing/traits';
-import { remedyText } from '../remedy';
 import { bannedNodes, registeredParameters } from '../state/group';
 
 /** The part of a registration that concerns fencing. */

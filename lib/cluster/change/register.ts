@@ -1,3 +1,4 @@
+import { remedyText } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemaker/access';
@@ -7,7 +8,6 @@ import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
 import { buildModel, type ClusterOptions, type Companion, filesystemId, pingId } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
-import { remedyText } from '../remedy';
 import { optInCluster, registeredParameters } from '../state/group';
 import { hasOldRoles, resolveStorage } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, merge, verifyDraft } from './draft';

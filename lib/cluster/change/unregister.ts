@@ -1,3 +1,4 @@
+import { remedyText } from '../../findings/remedy';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib } from '../../pacemaker/access';
@@ -15,7 +16,6 @@ import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/
 import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { isArbitrated, isGenerated } from '../fencing/plan';
-import { remedyText } from '../remedy';
 import { followerIds, furtherPartIds } from '../state/followers';
 import { retiredSharesId } from '../state/retired';
 import { clusterSituation } from '../state/situation';

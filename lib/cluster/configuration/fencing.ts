@@ -1,9 +1,9 @@
+import { remedyText } from '../../findings/remedy';
 import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
 import { everyNode, type Traits } from '../../pacemaker/fencing/devices';
 import { sbdDisks, sbdFiles } from '../fencing/traits';
-import { remedyText } from '../remedy';
 import { whyUnstorable } from './quoting';
 
 /** A fencing device to register. */

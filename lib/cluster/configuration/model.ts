@@ -1,3 +1,4 @@
+import { type Action, joinRemedies, type Remedy } from '../../findings/remedy';
 import {
   arbiterId,
   type Device,
@@ -8,7 +9,6 @@ import {
 } from '../../pacemaker/fencing/devices';
 import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices } from '../fencing/plan';
-import { type Action, joinRemedies, type Remedy } from '../remedy';
 import { plannedFencing } from './arbiter';
 import type { FenceRequest } from './fencing';
 import { isBesideGroup } from './followers';

@@ -1,3 +1,4 @@
+import { type Remedy, remedy } from '../../findings/remedy';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
 import { type Device, type DeviceKind, isArbiterId, lacksUnfencing, mayFence } from '../../pacemaker/fencing/devices';
 import { secondsText, timeoutMs } from '../../pacemaker/fencing/timing';
@@ -9,7 +10,6 @@ import {
   noDeviceText,
   succeedsWithoutFencing,
 } from '../../pacemaker/fencing/topology';
-import { type Remedy, remedy } from '../remedy';
 
 // Determines whether a node can be fenced. If not, the set-up refuses, and `check` and `status` report it.
 

@@ -1,3 +1,4 @@
+import { type Remedy, remedy, remedyText } from '../../findings/remedy';
 import {
   type Cib,
   clusterNodes,
@@ -16,7 +17,6 @@ import { epochSecondsOf } from '../../pacemaker/time';
 import { isBesideGroup } from '../configuration/followers';
 import { filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
-import { type Remedy, remedy, remedyText } from '../remedy';
 import { furtherPartIds } from './followers';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */

@@ -1,11 +1,11 @@
 import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/datagrams';
 import { acceptsConnections, askNameServer, askWebServer, probeSocket } from '../../host/network/service-requests';
+import { askServiceNode, type ServiceNode } from '../../inspection/facts/service-nodes';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { WebNeeds } from '../../readiness/web-server';
 import type { ServiceName } from '../../services/catalogue';
 import { askControlPorts } from '../../services/dhcp/dhcpd';
-import { askServiceNode, type ServiceNode } from '../../site/facts/service-nodes';
 import type { SiteTable } from '../../xcat/client';
 import { askRemoteXcatd } from '../../xcat/remote-xcatd';
 

@@ -1,10 +1,10 @@
-import { guarded, remedy } from '../../cluster/remedy';
+import { type Finding, problem } from '../../findings/finding';
+import { guarded, remedy } from '../../findings/remedy';
 import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { bootId } from '../../host/run-state';
 import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
-import { type Finding, problem } from '../../site/finding';
 import type { ConfiguredResource } from './installation';
 import { superblockOffset } from './metadata';
 import { type DrbdRecord, drbdRecordId } from './record';

@@ -1,6 +1,7 @@
-import { remedy } from '../../cluster/remedy';
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, isPromoted } from '../../cluster/state/drbd';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import {
   callsFenceHandler,
@@ -9,17 +10,16 @@ import {
   fenceHandlers,
 } from '../../host/storage/drbd-configuration';
 import { isClusterFileSystem } from '../../host/storage/mounts';
+import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { Cluster } from '../../inspection/facts/cluster';
+import type { Replication } from '../../inspection/facts/replication';
+import { type Check, check, type Facts, registeredCluster, type SiteQuestions } from '../../inspection/questions';
+import { addClone, forVersion, handlerFindings } from '../../inspection/rules/fence-peer';
+import { enabledOperations } from '../../inspection/rules/registration';
+import { copyFinding, replicaNodes, replicationReport, replicationText } from '../../inspection/rules/replication';
 import type { Deadline } from '../../ocf/deadline';
 import { durationMs } from '../../ocf/duration';
 import { type Cib, constraints, descendants, valuesOf, type XmlElement } from '../../pacemaker/cib';
-import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
-import type { Cluster } from '../../site/facts/cluster';
-import type { Replication } from '../../site/facts/replication';
-import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../site/finding';
-import { addClone, forVersion, handlerFindings } from '../../site/rules/fence-peer';
-import { enabledOperations } from '../../site/rules/registration';
-import { copyFinding, replicaNodes, replicationReport, replicationText } from '../../site/rules/replication';
-import { type Check, check, type Facts, registeredCluster, type SiteQuestions } from '../../site/site';
 
 /** The facts that these checks need beyond the site's. */
 export function drbdQuestions(site: SiteQuestions, deadline: Deadline) {

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { failureText, isInstalled, run } from '../../host/programs/run';
 import { fenceHandlers, withoutUsageCount } from '../../host/storage/drbd-configuration';
-import { drbdPackages } from '../../site/rules/drbd-packages';
-import { filesystemAgentPackage } from '../../site/rules/mounts';
+import { drbdPackages } from '../../inspection/rules/drbd-packages';
+import { filesystemAgentPackage } from '../../inspection/rules/mounts';
 import { packageName } from '../../xcat/distribution';
 
 // Inspects this node's DRBD software and existing resources before the set-up.

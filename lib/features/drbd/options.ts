@@ -1,8 +1,8 @@
 import type { FileSystemRequest } from '../../cluster/configuration/storage';
 import { hasOldRoles } from '../../cluster/state/storage';
 import { ipProblem } from '../../host/network/ip-address';
+import type { Options } from '../../options';
 import { queryCib } from '../../pacemaker/access';
-import type { Options } from '../../site/options';
 import { type Feature, valueProblems } from '../feature';
 import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
 import { drbdClone } from './resources';

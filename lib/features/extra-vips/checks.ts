@@ -1,15 +1,12 @@
 import { isAddressId } from '../../cluster/configuration/followers';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/followers';
+import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
 import { placesText } from '../../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../../host/network/interfaces';
 import { ownAddressBeside, type VirtualAddress } from '../../host/network/virtual-address';
-import type { Deadline } from '../../ocf/deadline';
-import { type Answers, valueIfKnown, valueOrSkip } from '../../site/fact';
-import { filesWithAddress } from '../../site/facts/host';
-import { type Finding, mergeFindings, ok, problem } from '../../site/finding';
-import { isColocated } from '../../site/rules/registration';
-import { bootAddressFinding, interfaceFinding } from '../../site/rules/vip';
+import { type Answers, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { filesWithAddress } from '../../inspection/facts/host';
 import {
   type Check,
   check,
@@ -18,7 +15,10 @@ import {
   isActive,
   type SiteQuestions,
   settingsOrSkip,
-} from '../../site/site';
+} from '../../inspection/questions';
+import { isColocated } from '../../inspection/rules/registration';
+import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
+import type { Deadline } from '../../ocf/deadline';
 
 /** The facts that these checks need beyond the site's. */
 export function extraVipQuestions(site: SiteQuestions, deadline: Deadline) {

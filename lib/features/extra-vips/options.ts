@@ -3,7 +3,7 @@ import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
 import { addressFields, readVirtualAddress, virtualAddressForm } from '../../host/network/virtual-address';
-import type { Options } from '../../site/options';
+import type { Options } from '../../options';
 import { type Feature, valueProblems } from '../feature';
 import { addressesToRegister, extraVipResources } from './resources';
 

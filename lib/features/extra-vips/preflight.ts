@@ -1,16 +1,16 @@
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
+import { type Finding, isProblem, problem } from '../../findings/finding';
 import { namesOfAddress, strayAddress } from '../../host/names/name-service';
 import type { HeldAddress } from '../../host/network/addresses';
 import { familyOf, hostPartProblem, isIPv4 } from '../../host/network/ip-address';
 import { ownAddressBeside, readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
+import { filesWithAddress } from '../../inspection/facts/host';
+import { maskWarning } from '../../inspection/rules/admission';
+import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
+import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
-import { filesWithAddress } from '../../site/facts/host';
-import { type Finding, isProblem, problem } from '../../site/finding';
-import type { SetupOptions } from '../../site/options';
-import { maskWarning } from '../../site/rules/admission';
-import { bootAddressFinding, interfaceFinding } from '../../site/rules/vip';
-import type { ExtraVip } from '../../steps/step';
+import type { ExtraVip } from '../../runner/step';
 import { virtualAddressesHere } from '../../vip/state';
 import type { NodeRecord } from '../../xcat/records/node-record';
 

@@ -4,7 +4,7 @@ import { db, network, type ResourceDefinition, vip } from '../../cluster/configu
 import { addressResources } from '../../cluster/state/followers';
 import { readVirtualAddress, type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
 import { type Cib, valuesOf } from '../../pacemaker/cib';
-import type { ExtraVip, SetupContext } from '../../steps/step';
+import type { ExtraVip, SetupContext } from '../../runner/step';
 import type { NodeRecord } from '../../xcat/records/node-record';
 
 /** The parameters of the further addresses' resources, by resource and name. */

@@ -3,22 +3,33 @@ import { isAddressId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { provisionFor } from '../../database/provisions';
+import { sampleText } from '../../findings/finding';
 import { heldAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
 import { readVirtualAddress } from '../../host/network/virtual-address';
+import { addressingHere, clusterAddresses, pairHere } from '../../inspection/facts/host-addresses';
+import { virtualAddressesOf } from '../../inspection/facts/settings';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import {
+  mentionsPlan,
+  readdressProblems,
+  readdressRunning,
+  runningConfigurations,
+} from '../../readdressing/service-files';
+import {
+  type AttributesMemo,
+  correctRunning,
+  planOf,
+  type References,
+  undoCorrections,
+} from '../../readdressing/tables';
+import { type Step, StepPlan } from '../../runner/step';
 import { changedSettings } from '../../services/data/settings';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import { labelOf, removeOwnRecords } from '../../services/dns/own-records';
 import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../services/ssh';
-import { addressingHere, clusterAddresses, pairHere } from '../../site/facts/host-addresses';
-import { virtualAddressesOf } from '../../site/facts/settings';
-import { sampleText } from '../../site/finding';
-import { mentionsPlan, readdressProblems, readdressRunning, runningConfigurations } from '../../steps/readdress';
-import { type AttributesMemo, correctRunning, planOf, type References, undoCorrections } from '../../steps/references';
-import { type Step, StepPlan } from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';

@@ -1,16 +1,23 @@
 import { agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { vip } from '../../cluster/configuration/resources';
+import { listText } from '../../findings/finding';
 import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { Deadline } from '../../ocf/deadline';
 import { savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
+import { readdressRunning } from '../../readdressing/service-files';
+import {
+  type ExtraVip,
+  isActiveHere,
+  needsActivation,
+  type SetupContext,
+  type Step,
+  StepPlan,
+} from '../../runner/step';
 import { replacementsAmong } from '../../services/data/peer-addresses';
-import { listText } from '../../site/finding';
-import { outdatedText } from '../../steps/membership';
-import { readdressRunning } from '../../steps/readdress';
-import { type ExtraVip, isActiveHere, needsActivation, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { outdatedText } from '../../transfer/membership';
 import { vipState } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';
 import { make, type Row, readSite, readTable } from '../../xcat/client';

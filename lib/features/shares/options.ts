@@ -1,6 +1,6 @@
 import { trimSlash } from '../../host/files/paths';
-import type { LocalPath } from '../../site/facts/local-path';
-import { sharePathProblem } from '../../site/rules/shareable-paths';
+import type { LocalPath } from '../../inspection/facts/local-path';
+import { sharePathProblem } from '../../inspection/rules/shareable-paths';
 import { engineOf } from '../../xcat/layout';
 import { type Feature, valueProblems } from '../feature';
 

@@ -5,6 +5,7 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/followers';
 import { outdatedPaths, registeredShares, retiredSharesId } from '../../cluster/state/retired';
+import { listText } from '../../findings/finding';
 import { currentExports } from '../../host/exports';
 import { freeName, isBelow, trimSlash } from '../../host/files/paths';
 import { processesUsing } from '../../host/programs/processes';
@@ -14,13 +15,13 @@ import { visibleTree } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';
 import { mountsBelow, mountText, outermost } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
+import { usedPlaces } from '../../inspection/facts/unshared-paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
+import { type Step, StepPlan, type StepRun } from '../../runner/step';
 import { detachOne } from '../../shared-data/stop';
-import { usedPlaces } from '../../site/facts/unshared-paths';
-import { listText } from '../../site/finding';
-import { dropListing } from '../../steps/changed-files';
+import { dropListing } from '../../transfer/changed-files';
 import {
   existsOnStorage,
   finishCopy,
@@ -29,7 +30,7 @@ import {
   moveTree,
   preCopy,
   removeEmptyParents,
-} from '../../steps/copy';
+} from '../../transfer/copy';
 import {
   formerPath,
   isUpdatedInPlace,
@@ -39,13 +40,12 @@ import {
   swapIntoPlace,
   untouchedMountWarnings,
   updateInPlace,
-} from '../../steps/local-copy';
-import { localSpaceProblem } from '../../steps/local-space';
-import { sizeText, totalSize } from '../../steps/space';
-import { type Step, StepPlan, type StepRun } from '../../steps/step';
-import { listLocal } from '../../steps/switch/covered';
-import { recordListing } from '../../steps/switch/listing';
-import { otherWriters, patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
+} from '../../transfer/local-copy';
+import { localSpaceProblem } from '../../transfer/local-space';
+import { sizeText, totalSize } from '../../transfer/space';
+import { listLocal } from '../../transfer/switch/covered';
+import { recordListing } from '../../transfer/switch/listing';
+import { otherWriters, patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';
 import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';

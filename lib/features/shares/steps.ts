@@ -3,15 +3,16 @@ import { setParameter, setStopped } from '../../cluster/change/resource-settings
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
+import { listText } from '../../findings/finding';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { type Attachment, attachmentState, notAttached } from '../../host/storage/attachment';
+import { localPath } from '../../inspection/facts/local-path';
 import { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
+import { type Step, type StepIo, StepPlan, type StepRun } from '../../runner/step';
 import { attachAnother } from '../../shared-data/start';
-import { localPath } from '../../site/facts/local-path';
-import { listText } from '../../site/finding';
-import { dropListing } from '../../steps/changed-files';
+import { dropListing } from '../../transfer/changed-files';
 import {
   existsOnStorage,
   finishCopy,
@@ -23,11 +24,10 @@ import {
   moveTree,
   preCopyIn,
   removeIncoming,
-} from '../../steps/copy';
-import { localSize, outageText, sizeText, spaceProblem } from '../../steps/space';
-import { type Step, type StepIo, StepPlan, type StepRun } from '../../steps/step';
-import { collectCovered, listLocal, mergeIntoShared } from '../../steps/switch/covered';
-import { otherWriters, patienceMs, requireNoWriters, type Services } from '../../steps/switch/writers';
+} from '../../transfer/copy';
+import { localSize, outageText, sizeText, spaceProblem } from '../../transfer/space';
+import { collectCovered, listLocal, mergeIntoShared } from '../../transfer/switch/covered';
+import { otherWriters, patienceMs, requireNoWriters, type Services } from '../../transfer/switch/writers';
 import { attachedBy } from '../../xcat/attached';
 import { shareAttachments } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';

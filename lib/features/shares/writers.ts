@@ -5,7 +5,7 @@ import type { Writer } from '../../host/programs/writers';
 import { catalogue, unitsOf } from '../../services/catalogue';
 import { running } from '../../services/running';
 import { xcatdProcesses } from '../../services/xcatd/service';
-import { otherWriters, type Services } from '../../steps/switch/writers';
+import { otherWriters, type Services } from '../../transfer/switch/writers';
 import { xcatdUnit } from '../../xcat/layout';
 
 // While the management node runs, a path is switched by stopping only what writes to it. The plan and the run both ask here, so that the

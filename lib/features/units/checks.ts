@@ -1,17 +1,13 @@
 import { groupId } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
-import { remedy } from '../../cluster/remedy';
 import { registeredUnits } from '../../cluster/state/followers';
 import { failedText, isInTransition } from '../../cluster/state/situation';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import type { LocalUnit } from '../../host/programs/local-units';
 import type { Starters } from '../../host/programs/unit-starters';
-import type { Deadline } from '../../ocf/deadline';
-import type { Cib } from '../../pacemaker/cib';
-import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
-import type { Cluster } from '../../site/facts/cluster';
-import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../site/finding';
-import { missingConstraints } from '../../site/rules/registration';
-import { foreignStarters } from '../../site/rules/unit-starters';
+import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { Cluster } from '../../inspection/facts/cluster';
 import {
   type Check,
   check,
@@ -20,7 +16,11 @@ import {
   registeredCluster,
   type SiteQuestions,
   settingsOrSkip,
-} from '../../site/site';
+} from '../../inspection/questions';
+import { missingConstraints } from '../../inspection/rules/registration';
+import { foreignStarters } from '../../inspection/rules/unit-starters';
+import type { Deadline } from '../../ocf/deadline';
+import type { Cib } from '../../pacemaker/cib';
 import { type UnitState, unitStates, withLocalState } from './resources';
 
 /** The facts that these checks need beyond the site's. */

@@ -2,7 +2,7 @@ import type { SiteUnit } from '../../cluster/configuration/followers';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import type { Reporter } from '../../site/reporter';
+import type { Reporter } from '../../runner/reporter';
 import { unitTimeouts, withLocalState } from './resources';
 
 // The site's own units in a failover without Pacemaker: they start after the management node, and stop before it.

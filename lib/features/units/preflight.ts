@@ -1,8 +1,8 @@
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
+import type { Cluster } from '../../inspection/facts/cluster';
 import type { Deadline } from '../../ocf/deadline';
-import type { Cluster } from '../../site/facts/cluster';
-import type { SetupOptions } from '../../site/options';
+import type { SetupOptions } from '../../options';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueProblems } from '../feature';
 import { mergeUnits, readUnit, unitRefusal } from './options';

@@ -1,16 +1,16 @@
 import { rmSync } from 'node:fs';
+import { findingMessage, listText } from '../../findings/finding';
 import { reloadUnits } from '../../host/programs/owned-units';
 import { isTied, type SocketTie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
 import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
 import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
 import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
+import { foreignStarters } from '../../inspection/rules/unit-starters';
+import { Journal } from '../../journal/journal';
+import { savedProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { findingMessage, listText } from '../../site/finding';
-import { Journal } from '../../site/journal';
-import { savedProgress } from '../../site/removal-progress';
-import { foreignStarters } from '../../site/rules/unit-starters';
 import {
   isActiveHere,
   isSuperseded,
@@ -19,7 +19,7 @@ import {
   type SetupContext,
   type Step,
   StepPlan,
-} from '../../steps/step';
+} from '../../runner/step';
 
 const lookMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */

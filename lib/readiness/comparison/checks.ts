@@ -1,6 +1,6 @@
-import { NotApplicable, valueIfKnown, valueOrSkip } from '../../site/fact';
-import { ageText, type Finding, mergeFindings, ok, warning } from '../../site/finding';
-import { type Check, check, clusterOrSkip, requireFinished } from '../../site/site';
+import { ageText, type Finding, mergeFindings, ok, warning } from '../../findings/finding';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { type Check, check, clusterOrSkip, requireFinished } from '../../inspection/questions';
 import { comparisons, findingsOf, type HostComparison } from './comparisons';
 import { type Comparison, type ComparisonFacts, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';

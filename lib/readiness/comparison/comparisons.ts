@@ -1,4 +1,4 @@
-import { NotApplicable } from '../../site/fact';
+import { NotApplicable } from '../../inspection/fact';
 import {
   credentialFinding,
   type DetailedFinding,

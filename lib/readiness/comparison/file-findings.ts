@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { joinRemedies, remedy } from '../../cluster/remedy';
+import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
+import { joinRemedies, remedy } from '../../findings/remedy';
 import { contentMiB } from '../../host/files/fingerprint';
-import { NotApplicable } from '../../site/fact';
-import { type Finding, mergeFindings, ok, sampleText, warning } from '../../site/finding';
+import { NotApplicable } from '../../inspection/fact';
 import { versionFile } from '../../xcat/layout';
 import { groupedBy } from '../../xcat/references/change';
 import { fileChoices, insteadOfCopy, modeChoices } from './file-remedies';

@@ -1,4 +1,4 @@
-import { guarded, isNodeTest, onlyOnNode, type Remedy, remedy } from '../../cluster/remedy';
+import { guarded, isNodeTest, onlyOnNode, type Remedy, remedy } from '../../findings/remedy';
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { shellWord } from '../../host/programs/shell-word';
 import { exportPrefix, type Host, onOtherStorage } from './listing';

@@ -1,7 +1,7 @@
-import { type Command, guarded, isActiveTest, isNodeTest, remedy } from '../../cluster/remedy';
+import { type Finding, listText, mergeFindings, ok, warning } from '../../findings/finding';
+import { type Command, guarded, isActiveTest, isNodeTest, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
-import { NotApplicable } from '../../site/fact';
-import { type Finding, listText, mergeFindings, ok, warning } from '../../site/finding';
+import { NotApplicable } from '../../inspection/fact';
 import type { OwnCopy } from './listing';
 import { writtenList } from './own-copy';
 import type { Pair } from './pair';

@@ -1,7 +1,7 @@
-import { remedyText } from '../../cluster/remedy';
+import { findingMessage } from '../../findings/finding';
+import { remedyText } from '../../findings/remedy';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { findingMessage } from '../../site/finding';
 import { obstacleFindings } from './checks';
 import { comparisons, findingsOf } from './comparisons';
 import { readPeers } from './facts';

@@ -1,8 +1,8 @@
-import { joinRemedies, type Remedy, remedy } from '../../cluster/remedy';
+import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
+import { joinRemedies, type Remedy, remedy } from '../../findings/remedy';
 import { type Route, routeFinder } from '../../host/network/routes';
+import { NotApplicable } from '../../inspection/fact';
 import { timeConfigFiles } from '../../services/ntp/time-config';
-import { NotApplicable } from '../../site/fact';
-import { type Finding, mergeFindings, ok, sampleText, warning } from '../../site/finding';
 import { groupedBy } from '../../xcat/references/change';
 import type { Job } from './jobs';
 import type { Host } from './listing';

@@ -1,8 +1,8 @@
 import { deletePropertySet, readPropertySet } from '../../cluster/property-set';
+import type { OptionTexts } from '../../options';
 import { queryCib } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import type { OptionTexts } from '../../site/options';
-import { type Step, StepPlan } from '../../steps/step';
+import { type Step, StepPlan } from '../../runner/step';
 import { optionKey, rowsWith } from '../read-options';
 
 // Earlier releases registered the group with the last node. Until then, release e528c78 kept the first node's options in a property set,

@@ -15,7 +15,7 @@ import { resumeLoggers } from '../../host/programs/loggers';
 import { Deadline } from '../../ocf/deadline';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
-import { type Step, StepPlan } from '../../steps/step';
+import { type Step, StepPlan } from '../../runner/step';
 import { attachedBy } from '../../xcat/attached';
 
 const limitMs = 60_000;

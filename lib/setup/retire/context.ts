@@ -9,16 +9,16 @@ import {
 } from '../../cluster/state/retired';
 import type { Retirement } from '../../features/feature';
 import { retirables } from '../../features/features';
+import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
+import { configuredSettings } from '../../inspection/facts/settings';
+import { storageFacts } from '../../inspection/facts/shared-directory';
+import { groupNode } from '../../inspection/rules/admission';
+import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
-import { type Cluster, queryCluster } from '../../site/facts/cluster';
-import { configuredSettings } from '../../site/facts/settings';
-import { storageFacts } from '../../site/facts/shared-directory';
-import { Journal } from '../../site/journal';
-import type { Options } from '../../site/options';
-import { Refusal } from '../../site/refusal';
-import { groupNode } from '../../site/rules/admission';
-import { OwnerLease } from '../../steps/owner-lease';
+import type { Options } from '../../options';
+import { OwnerLease } from '../../runner/owner-lease';
+import { Refusal } from '../../runner/refusal';
 import { attachedBy } from '../../xcat/attached';
 import { localSet } from '../../xcat/records/local-set';
 

@@ -10,14 +10,12 @@ import { otherHostAnswering } from '../../host/network/neighbours';
 import { ownedUnitsNow, releaseUnits } from '../../host/programs/owned-units';
 import { asidePath, attachmentState } from '../../host/storage/attachment';
 import { endangeredProcesses } from '../../host/storage/disk-holders';
+import { engineHere } from '../../inspection/facts/own-xcat';
+import { holdersText } from '../../inspection/rules/data';
+import { networkServices, restartTftp, startXcatd, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { hostsRecord } from '../../role-state/hosts-entries';
 import { keysRecord } from '../../role-state/root-keys';
-import { claimant, releaseOwnership } from '../../shared-data/owner';
-import { engineHere } from '../../site/facts/own-xcat';
-import { networkServices, restartTftp, startXcatd, stopServices } from '../../site/local-services';
-import { holdersText } from '../../site/rules/data';
-import { staysStopped } from '../../steps/membership';
 import {
   isActiveHere,
   needsActivation,
@@ -26,9 +24,11 @@ import {
   type SetupContext,
   type Step,
   StepPlan,
-} from '../../steps/step';
-import { mergeIntoShared } from '../../steps/switch/covered';
-import { patienceMs, requireNoWriters } from '../../steps/switch/writers';
+} from '../../runner/step';
+import { claimant, releaseOwnership } from '../../shared-data/owner';
+import { staysStopped } from '../../transfer/membership';
+import { mergeIntoShared } from '../../transfer/switch/covered';
+import { patienceMs, requireNoWriters } from '../../transfer/switch/writers';
 import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';

@@ -7,6 +7,7 @@ import { clusterSituation } from '../../cluster/state/situation';
 import { provisionFor } from '../../database/provisions';
 import { extraVipDefinition } from '../../features/extra-vips/resources';
 import { stopExtraVips } from '../../features/extra-vips/steps';
+import { listText, sampleText } from '../../findings/finding';
 import { writeConfigFiles } from '../../host/files/config-files';
 import { readLocalFile } from '../../host/files/local-file';
 import { hostsFile, withHostRenamed } from '../../host/names/hosts-file';
@@ -14,12 +15,22 @@ import { editNameFile, readNameFile, withoutBlock } from '../../host/names/text-
 import { heldAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
+import { filesNamingHosts } from '../../inspection/facts/unshared-paths';
+import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
 import { clusterAtRest, queryCib } from '../../pacemaker/access';
+import {
+  mentionsPlan,
+  readdressPlan,
+  readdressProblems,
+  readdressRunning,
+  runningConfigurations,
+} from '../../readdressing/service-files';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite, saveSite } from '../../role-state/saved-site';
+import { isActiveHere, type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { reloadConserverIfChanged } from '../../services/consoles';
 import { readdressedConserver } from '../../services/data/console-conf';
 import { recordsNamingHosts } from '../../services/dns/host-records';
@@ -27,17 +38,6 @@ import { readNamedConf } from '../../services/dns/named-conf';
 import { labelOf, moveOwnRecords } from '../../services/dns/own-records';
 import { cacheSiteTable } from '../../services/running';
 import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../services/ssh';
-import { filesNamingHosts } from '../../site/facts/unshared-paths';
-import { listText, sampleText } from '../../site/finding';
-import { Journal } from '../../site/journal';
-import {
-  mentionsPlan,
-  readdressPlan,
-  readdressProblems,
-  readdressRunning,
-  runningConfigurations,
-} from '../../steps/readdress';
-import { isActiveHere, type SetupContext, type Step, type StepIo, StepPlan } from '../../steps/step';
 import { virtualAddressesHere } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';
 import { cfglocFile, parseCfgloc, withHost } from '../../xcat/cfgloc';

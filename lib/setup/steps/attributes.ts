@@ -1,20 +1,13 @@
 import { databaseFor } from '../../database/engines';
+import { sampleText } from '../../findings/finding';
 import { isBelow } from '../../host/files/paths';
 import { heldAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/owned-units';
+import { addressingHere, pairHere } from '../../inspection/facts/host-addresses';
+import { readOwnTable } from '../../inspection/facts/own-xcat';
+import { startXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import {
-  renamedInterfaceHosts,
-  withoutVirtualAddresses,
-  wrongGateways,
-  wrongInterfaces,
-} from '../../services/dhcp/attributes';
-import { forwardsPackets, readPlacement } from '../../services/dhcp/placement';
-import { addressingHere, pairHere } from '../../site/facts/host-addresses';
-import { readOwnTable } from '../../site/facts/own-xcat';
-import { sampleText } from '../../site/finding';
-import { startXcatd } from '../../site/local-services';
 import {
   type AttributesMemo,
   affectsConserver,
@@ -25,7 +18,7 @@ import {
   type References,
   runningNodeLines,
   undoCorrections,
-} from '../../steps/references';
+} from '../../readdressing/tables';
 import {
   isActiveHere,
   needsActivation,
@@ -35,8 +28,15 @@ import {
   type SetupContext,
   type Step,
   StepPlan,
-} from '../../steps/step';
-import { ignoreInCopies } from '../../steps/switch/listing';
+} from '../../runner/step';
+import {
+  renamedInterfaceHosts,
+  withoutVirtualAddresses,
+  wrongGateways,
+  wrongInterfaces,
+} from '../../services/dhcp/attributes';
+import { forwardsPackets, readPlacement } from '../../services/dhcp/placement';
+import { ignoreInCopies } from '../../transfer/switch/listing';
 import { attachedSet } from '../../xcat/attached';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { readTable, siteOf } from '../../xcat/client';

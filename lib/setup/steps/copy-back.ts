@@ -1,15 +1,16 @@
 import { join } from 'node:path';
 import { registeredUnits } from '../../cluster/state/followers';
+import { listText } from '../../findings/finding';
 import { reopenLogs } from '../../host/programs/loggers';
 import { type Attachment, attachmentState } from '../../host/storage/attachment';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
+import { readCopyProgress, savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
+import { type RemovalContext, type RemovalStep, type StepIo, StepPlan } from '../../runner/step';
 import { readOwner } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
-import { listText } from '../../site/finding';
-import { readCopyProgress, savedProgress, writeCopyProgress } from '../../site/removal-progress';
-import { finishCopy, flushStorage, isFile, leftOutText, operands, preCopy, removeRecord } from '../../steps/copy';
+import { finishCopy, flushStorage, isFile, leftOutText, operands, preCopy, removeRecord } from '../../transfer/copy';
 import {
   formerPath,
   isUpdatedInPlace,
@@ -20,12 +21,11 @@ import {
   swapIntoPlace,
   untouchedMountWarnings,
   updateInPlace,
-} from '../../steps/local-copy';
-import { localSpaceProblem } from '../../steps/local-space';
-import { outageText, sizeText, totalSize } from '../../steps/space';
-import { type RemovalContext, type RemovalStep, type StepIo, StepPlan } from '../../steps/step';
-import { listLocal } from '../../steps/switch/covered';
-import { patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
+} from '../../transfer/local-copy';
+import { localSpaceProblem } from '../../transfer/local-space';
+import { outageText, sizeText, totalSize } from '../../transfer/space';
+import { listLocal } from '../../transfer/switch/covered';
+import { patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';
 import { attachedSet } from '../../xcat/attached';
 import { forgetListings, isListed, uncollectedFiles } from '../../xcat/records/listings';
 import { isMerged, switchedPlaces, writersIn } from './late-files';

@@ -15,18 +15,9 @@ import {
 } from '../../host/storage/attachment';
 import { visibleTree } from '../../host/storage/local-tree';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
-import { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
-import { roleStateDirectory } from '../../role-state/role-state';
-import { unitsOf } from '../../services/catalogue';
-import { sharedServiceDirectories } from '../../services/data/directories';
-import { siteConfigurations } from '../../services/data/site-configuration';
-import { runsTftp } from '../../services/xcatd/service';
-import { claimant, readOwner, releaseOwnership } from '../../shared-data/owner';
-import { reserveDirectory } from '../../shared-data/reserve';
-import { attachObstacle } from '../../site/facts/local-path';
-import { ownersCommand, parseOwners } from '../../site/facts/node-differences';
-import { inventoryText, ownSite } from '../../site/facts/own-xcat';
+import { attachObstacle } from '../../inspection/facts/local-path';
+import { ownersCommand, parseOwners } from '../../inspection/facts/node-differences';
+import { inventoryText, ownSite } from '../../inspection/facts/own-xcat';
 import {
   networkServices,
   runningServices,
@@ -34,7 +25,17 @@ import {
   stopServices,
   stopTftp,
   writingServices,
-} from '../../site/local-services';
+} from '../../local-services';
+import { Deadline } from '../../ocf/deadline';
+import { Failure, messageOf } from '../../ocf/failure';
+import { roleStateDirectory } from '../../role-state/role-state';
+import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { unitsOf } from '../../services/catalogue';
+import { sharedServiceDirectories } from '../../services/data/directories';
+import { siteConfigurations } from '../../services/data/site-configuration';
+import { runsTftp } from '../../services/xcatd/service';
+import { claimant, readOwner, releaseOwnership } from '../../shared-data/owner';
+import { reserveDirectory } from '../../shared-data/reserve';
 import {
   existsOnStorage,
   finishCopy,
@@ -51,13 +52,12 @@ import {
   removeIncoming,
   removeRecord,
   rsyncFlagsFor,
-} from '../../steps/copy';
-import { staysStopped } from '../../steps/membership';
-import { localSize, outageText, sizeText, spaceProblem, walkMs } from '../../steps/space';
-import { type SetupContext, type Step, StepPlan, type StepRun } from '../../steps/step';
-import { listLocal } from '../../steps/switch/covered';
-import { ignoreInCopies, recordListing } from '../../steps/switch/listing';
-import { patienceMs, requireNoWriters, writerProblems } from '../../steps/switch/writers';
+} from '../../transfer/copy';
+import { staysStopped } from '../../transfer/membership';
+import { localSize, outageText, sizeText, spaceProblem, walkMs } from '../../transfer/space';
+import { listLocal } from '../../transfer/switch/covered';
+import { ignoreInCopies, recordListing } from '../../transfer/switch/listing';
+import { patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';
 import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';

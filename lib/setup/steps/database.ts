@@ -4,9 +4,9 @@ import { provisionFor } from '../../database/provisions';
 import { readTables } from '../../database/sqlite-migration';
 import { discardUnfinished, replaceFile, writeDurably } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
+import { databaseClients } from '../../inspection/facts/database';
+import { startXcatd, stopXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { databaseClients } from '../../site/facts/database';
-import { startXcatd, stopXcatd } from '../../site/local-services';
 import {
   isActiveHere,
   needsActivation,
@@ -16,7 +16,7 @@ import {
   type Step,
   StepPlan,
   type StepRun,
-} from '../../steps/step';
+} from '../../runner/step';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { createTables, tableNames } from '../../xcat/tables';

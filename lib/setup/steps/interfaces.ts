@@ -7,8 +7,8 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, clusterProperty, findResource, isTrue, valuesOf } from '../../pacemaker/cib';
-import { askActiveNode } from '../../steps/relay/active-node';
-import { isActiveHere, isNewHost, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { askActiveNode } from '../../runner/relay/active-node';
+import { isActiveHere, isNewHost, type SetupContext, type Step, StepPlan } from '../../runner/step';
 
 const lookMs = 15_000;
 const probeMs = 120_000;

@@ -6,12 +6,12 @@ import { type Attachment, attachmentState } from '../../host/storage/attachment'
 import { visibleTree } from '../../host/storage/local-tree';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { existsOnStorage } from '../../steps/copy';
-import { isUnstarted } from '../../steps/membership';
-import { type SetupContext, type Step, type StepIo, StepPlan } from '../../steps/step';
-import { collectCovered, localChangesText } from '../../steps/switch/covered';
-import { intoLocal, mergeLateChanges } from '../../steps/switch/late-changes';
-import { awaitWriters, foreignWriters, patienceMs, type WaitIo, writersText } from '../../steps/switch/writers';
+import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
+import { existsOnStorage } from '../../transfer/copy';
+import { isUnstarted } from '../../transfer/membership';
+import { collectCovered, localChangesText } from '../../transfer/switch/covered';
+import { intoLocal, mergeLateChanges } from '../../transfer/switch/late-changes';
+import { awaitWriters, foreignWriters, patienceMs, type WaitIo, writersText } from '../../transfer/switch/writers';
 import { attachmentsOf, configurationDirectory, isServerPath } from '../../xcat/layout';
 import { isListed, listedSides } from '../../xcat/records/listings';
 

@@ -1,9 +1,9 @@
 import { staticHostname } from '../../host/names/static-hostname';
+import { namedInterfaces } from '../../inspection/facts/node-differences';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
+import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { roleFiles } from '../../services/data/role-files';
-import { namedInterfaces } from '../../site/facts/node-differences';
-import { isActiveHere, type SetupContext, type Step, StepPlan } from '../../steps/step';
 import { readSite, readTable } from '../../xcat/client';
 import { originFile } from '../../xcat/records/origin';
 import { addTrust, missingTrust, untrustedNames } from '../../xcat/tables';

@@ -11,13 +11,13 @@ import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { clusterSituation } from '../../cluster/state/situation';
 import { features } from '../../features/features';
+import { savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib } from '../../pacemaker/access';
+import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { configuredServices } from '../../services/required/role-services';
-import { savedProgress, writeCopyProgress } from '../../site/removal-progress';
-import { allowedNodes, isUnstarted, outdatedText, staysStopped } from '../../steps/membership';
-import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../steps/step';
+import { allowedNodes, isUnstarted, outdatedText, staysStopped } from '../../transfer/membership';
 import { addToManifest } from '../../xcat/records/manifest';
 import { collectLateFiles } from './late-files';
 

@@ -1,13 +1,34 @@
 import { existsSync } from 'node:fs';
 import { hasUnrecordedAddress } from '../../features/extra-vips/steps';
+import { sampleText } from '../../findings/finding';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { freeName, isBelow } from '../../host/files/paths';
 import type { Attachment } from '../../host/storage/attachment';
 import { copyIn } from '../../host/storage/copy-in';
+import { addressingHere } from '../../inspection/facts/host-addresses';
+import { ownSite } from '../../inspection/facts/own-xcat';
+import { loopWarnings } from '../../inspection/facts/resolving';
+import { stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
+import {
+  mentionsPlan,
+  readdressPlan,
+  readdressProblems,
+  readdressRunning,
+  runningConfigurations,
+} from '../../readdressing/service-files';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
+import {
+  isActiveHere,
+  needsActivation,
+  plannedAddresses,
+  type SetupContext,
+  type Step,
+  StepPlan,
+  type StepRun,
+} from '../../runner/step';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
 import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';
@@ -18,28 +39,7 @@ import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
 import { dnsCorrections } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import type { ServiceInstance } from '../../services/selection';
-import { addressingHere } from '../../site/facts/host-addresses';
-import { ownSite } from '../../site/facts/own-xcat';
-import { loopWarnings } from '../../site/facts/resolving';
-import { sampleText } from '../../site/finding';
-import { stopServices } from '../../site/local-services';
-import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../steps/copy';
-import {
-  mentionsPlan,
-  readdressPlan,
-  readdressProblems,
-  readdressRunning,
-  runningConfigurations,
-} from '../../steps/readdress';
-import {
-  isActiveHere,
-  needsActivation,
-  plannedAddresses,
-  type SetupContext,
-  type Step,
-  StepPlan,
-  type StepRun,
-} from '../../steps/step';
+import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../transfer/copy';
 import { attachedSet } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';

@@ -1,5 +1,6 @@
 import { databaseFor } from '../../database/engines';
 import { pastChanges, siteUnitsToRestore } from '../../features/units/steps';
+import { findingMessage } from '../../findings/finding';
 import {
   changedSinceSaved,
   discardOriginalFiles,
@@ -28,11 +29,27 @@ import {
   startUnit,
   stopUnit,
 } from '../../host/programs/units';
+import { starterFacts } from '../../inspection/facts/unit-starters';
+import { managedUnitStarters } from '../../inspection/rules/unit-starters';
+import { savedProgress } from '../../journal/removal-progress';
+import { bootUnits, idleUnits, runningServices, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
+import { mentionsPlan, runningConfigurations } from '../../readdressing/service-files';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
+import {
+  isActiveHere,
+  isSuperseded,
+  needsActivation,
+  type RemovalContext,
+  type RemovalStep,
+  type SetupContext,
+  type Step,
+  type StepIo,
+  StepPlan,
+} from '../../runner/step';
 import { isNonXcatd, type NonXcatdService, startService } from '../../services/actions/start-service';
 import { catalogue, generatedFiles, isIndependent, serviceNames, unitsOf } from '../../services/catalogue';
 import { correctLogRotation } from '../../services/console-logs';
@@ -53,23 +70,6 @@ import { stopServer } from '../../services/nfs/server';
 import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
 import { chooseServices, type ServiceInstance, withChosenDhcp } from '../../services/selection';
 import { roleOwnedUnits } from '../../services/unit-settings';
-import { starterFacts } from '../../site/facts/unit-starters';
-import { findingMessage } from '../../site/finding';
-import { bootUnits, idleUnits, runningServices, stopServices } from '../../site/local-services';
-import { savedProgress } from '../../site/removal-progress';
-import { managedUnitStarters } from '../../site/rules/unit-starters';
-import { mentionsPlan, runningConfigurations } from '../../steps/readdress';
-import {
-  isActiveHere,
-  isSuperseded,
-  needsActivation,
-  type RemovalContext,
-  type RemovalStep,
-  type SetupContext,
-  type Step,
-  type StepIo,
-  StepPlan,
-} from '../../steps/step';
 import { attachedSet } from '../../xcat/attached';
 import { readSite, type SiteTable } from '../../xcat/client';
 import { attachmentsOf, xcatdUnit } from '../../xcat/layout';

@@ -4,6 +4,14 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { roleStateIn } from '../../role-state/role-state';
 import {
+  isActiveHere,
+  plannedAddresses,
+  type RemovalStep,
+  type SetupContext,
+  type Step,
+  StepPlan,
+} from '../../runner/step';
+import {
   type HostKeys,
   installedSshFiles,
   installSsh,
@@ -16,14 +24,6 @@ import {
   sshState,
   uninstallSsh,
 } from '../../services/ssh';
-import {
-  isActiveHere,
-  plannedAddresses,
-  type RemovalStep,
-  type SetupContext,
-  type Step,
-  StepPlan,
-} from '../../steps/step';
 
 const limitMs = 60_000;
 

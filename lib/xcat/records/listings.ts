@@ -4,7 +4,7 @@ import { namesIn, readLocalFile } from '../../host/files/local-file';
 import { attempt } from '../../ocf/failure';
 import { listingsDirectory } from '../layout';
 
-// While a path is switched, this node's disk has a listing of the side that is left (lib/steps/switch). It is named after that side: the
+// While a path is switched, this node's disk has a listing of the side that is left (lib/transfer/switch). It is named after that side: the
 // local path, or its source in the shared directory.
 
 export function listingFiles(side: string): Record<'directory' | 'entries' | 'ignored' | 'report', string> {

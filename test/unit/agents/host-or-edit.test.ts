@@ -3,6 +3,7 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { unitProcesses } from '../../../lib/host/programs/unit-processes';
+import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { roleStateIn } from '../../../lib/role-state/role-state';
@@ -14,7 +15,6 @@ import { note } from '../../../lib/services/faults/notes';
 import { sharedFault } from '../../../lib/services/faults/shared-fault';
 import { running } from '../../../lib/services/running';
 import { xcatdTitles } from '../../../lib/services/xcatd/service';
-import { serviceFacts } from '../../../lib/site/facts/host';
 import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program, unshareFor } from './machine';
 

@@ -4,6 +4,7 @@ import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { findProcesses } from '../../../lib/host/programs/processes';
 import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
+import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
 import { roleStateIn } from '../../../lib/role-state/role-state';
@@ -11,7 +12,6 @@ import { afterUnitStart } from '../../../lib/services/actions/review-config';
 import { saveChanges } from '../../../lib/services/data/save-state';
 import { sharedFault } from '../../../lib/services/faults/shared-fault';
 import { xcatdTitles } from '../../../lib/services/xcatd/service';
-import { serviceFacts } from '../../../lib/site/facts/host';
 import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program, unshareFor } from './machine';
 

@@ -3,8 +3,8 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-db';
 import { postgresqlProvision } from '../../../lib/database/postgresql/provision';
 import { postgresql } from '../../../lib/database/postgresql/server';
+import { databaseContext } from '../../../lib/local-services';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { databaseContext } from '../../../lib/site/local-services';
 import { type Machine, machine } from './machine';
 
 const parameters = { database: 'postgresql' };

@@ -4,11 +4,11 @@ import { agent as database } from '../../../agents/xcat-db';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
+import { unitFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { saveCommandResult } from '../../../lib/services/data/save-state';
 import { running } from '../../../lib/services/running';
 import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
-import { unitFacts } from '../../../lib/site/facts/host';
 import { checked, goodFacts } from '../check/samples';
 import { type Machine, machine } from './machine';
 

@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
+import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { encodedRecord } from '../../../lib/pacemaker/attribute-records';
 import { xcatdIsStarting, xcatdTitles } from '../../../lib/services/xcatd/service';
-import { serviceFacts } from '../../../lib/site/facts/host';
 import { machine, type Program } from './machine';
 
 // When an xcatd that refuses requests keeps running, and when it is restarted.

@@ -1,9 +1,9 @@
 import { type Test, test } from 'tap';
 import { exitCodeOf } from '../../../lib/check/inspect';
-import { remedyText } from '../../../lib/cluster/remedy';
+import type { Severity } from '../../../lib/findings/finding';
+import { remedyText } from '../../../lib/findings/remedy';
+import { valueOrSkip } from '../../../lib/inspection/fact';
 import { Failure } from '../../../lib/ocf/failure';
-import { valueOrSkip } from '../../../lib/site/fact';
-import type { Severity } from '../../../lib/site/finding';
 import { defects } from './defects';
 import { constraint, type Defect, inCib } from './defects/edits';
 import { checked, goodFacts, passiveFacts, record } from './samples';

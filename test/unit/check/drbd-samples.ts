@@ -1,7 +1,7 @@
 import type { CheckFacts } from '../../../lib/check/inspect';
 import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { crmHandlerOf, parseDrbdOptions } from '../../../lib/host/storage/drbd-configuration';
-import { replicationsOf } from '../../../lib/site/facts/replication';
+import { replicationsOf } from '../../../lib/inspection/facts/replication';
 import { goodFacts, lossForecast, passiveFacts } from './samples';
 
 /** A pair on manually configured DRBD, with the group on mn2. Each property overrides a default. */

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { remedyText } from '../../../lib/cluster/remedy';
-import { failedDeviceFindings } from '../../../lib/site/rules/failed-devices';
+import { remedyText } from '../../../lib/findings/remedy';
+import { failedDeviceFindings } from '../../../lib/inspection/rules/failed-devices';
 import { checked, clusterOf, goodFacts } from './samples';
 
 // A fenced node that nothing powers on again.

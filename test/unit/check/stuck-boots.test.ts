@@ -4,9 +4,9 @@ import { buildStatusReport, statusCode } from '../../../lib/check/status/report'
 import { findStuckBoots } from '../../../lib/check/stuck-boots';
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import { emptyLog } from '../../../lib/cluster/state/log';
+import { fact } from '../../../lib/inspection/fact';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { stateDirectory } from '../../../lib/readiness/cache';
-import { fact } from '../../../lib/site/fact';
 import { siteOf } from '../../../lib/xcat/client';
 import { parseSituation } from '../crm-mon';
 import { checked, clusterOf, goodFacts, recorded } from './samples';

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { exitCodeOf } from '../../../lib/check/inspect';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import type { Terminal } from '../../../lib/cli/terminal';
-import { type Remedy, remedy, remedyText } from '../../../lib/cluster/remedy';
+import { type Remedy, remedy, remedyText } from '../../../lib/findings/remedy';
 import { checked, goodFacts } from './samples';
 
 const plain: Terminal = { write: () => {}, interactive: false, colour: false, columns: 80 };

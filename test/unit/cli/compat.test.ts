@@ -3,11 +3,11 @@ import { test } from 'tap';
 import type { CheckFacts } from '../../../lib/check/inspect';
 import { describeResults, resultsAsJson } from '../../../lib/cli/check';
 import { JsonReporter, planAsJson, runAsJson } from '../../../lib/cli/json';
+import { type Severity as State, severities as states } from '../../../lib/findings/finding';
+import { valueOrSkip } from '../../../lib/inspection/fact';
+import { StepPlan } from '../../../lib/runner/step';
 import { plan } from '../../../lib/setup/plan';
 import type { PreparedSetup } from '../../../lib/setup/setup';
-import { valueOrSkip } from '../../../lib/site/fact';
-import { type Severity as State, severities as states } from '../../../lib/site/finding';
-import { StepPlan } from '../../../lib/steps/step';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 import {
   constraint,

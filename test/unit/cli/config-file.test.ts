@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { parseSettings, settableOptions, trustProblem } from '../../../lib/cli/config-file';
 import { setupCommand } from '../../../lib/cli/setup';
-import { Refusal } from '../../../lib/site/refusal';
+import { Refusal } from '../../../lib/runner/refusal';
 import { templates } from '../cluster/sources';
 import { savedForms } from '../saved-forms';
 

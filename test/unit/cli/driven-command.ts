@@ -6,8 +6,8 @@ import { removalAsJson, removalPlanAsJson } from '../../../lib/cli/json';
 import { runChild } from '../../../lib/host/programs/child';
 import { run } from '../../../lib/host/programs/run';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
-import type { Reporter } from '../../../lib/site/reporter';
-import { runStage } from '../../../lib/steps/runner';
+import type { Reporter } from '../../../lib/runner/reporter';
+import { runStage } from '../../../lib/runner/runner';
 
 // A command for the driver's tests: driven-command DIRECTORY WORD... It notes what it does in DIRECTORY/events, and switches
 // DIRECTORY/install. Its children wait until DIRECTORY/go exists; with the word "slow-plan", so does its planning.

@@ -3,7 +3,7 @@ import { openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { generate } from '../../../lib/cli/generate';
-import type { OptionTexts } from '../../../lib/site/options';
+import type { OptionTexts } from '../../../lib/options';
 import { expected, templates } from '../cluster/sources';
 
 /** A program like xcatha-setup, whose own flags are those of generate. */

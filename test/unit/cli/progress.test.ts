@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { describePlan } from '../../../lib/cli/plan';
 import { ProgressReporter, withWaitingLine } from '../../../lib/cli/progress';
 import type { Terminal } from '../../../lib/cli/terminal';
-import { StepPlan } from '../../../lib/steps/step';
+import { StepPlan } from '../../../lib/runner/step';
 
 function fakeTerminal(changes: Partial<Terminal> = {}): Terminal & { text(): string } {
   let written = '';

@@ -4,8 +4,8 @@ import { buildStatusReport, type StatusReport, statusCode } from '../../../lib/c
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { valueOrSkip } from '../../../lib/site/fact';
-import { problem } from '../../../lib/site/finding';
+import { problem } from '../../../lib/findings/finding';
+import { valueOrSkip } from '../../../lib/inspection/fact';
 import { clusterOf, type Edits, goodFacts, lossForecast, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
 

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
-import { onlyOnNode, remedy, remedyLines, remedyText } from '../../../lib/cluster/remedy';
-import { warning } from '../../../lib/site/finding';
-import { Refusal } from '../../../lib/site/refusal';
+import { warning } from '../../../lib/findings/finding';
+import { onlyOnNode, remedy, remedyLines, remedyText } from '../../../lib/findings/remedy';
+import { Refusal } from '../../../lib/runner/refusal';
 
 test('advice with several commands prints each on its own line, without punctuation', async (t) => {
   const advice = remedy`move it here first (${{ move: 'fs' }}, and when it has arrived ${{ clear: 'fs' }}, then ${{ command: 'sync' }}); never mount it (by hand)`;

@@ -4,7 +4,7 @@ import { agent as vip } from '../../../agents/xcat-vip';
 import { dhcpConditionCode } from '../../../lib/daemons/dhcp-condition';
 import { runRole } from '../../../lib/daemons/roles';
 import { takeLock } from '../../../lib/host/lock';
-import { lockFile } from '../../../lib/site/journal';
+import { lockFile } from '../../../lib/journal/journal';
 import { machine } from '../agents/machine';
 import { recorded } from '../check/samples';
 

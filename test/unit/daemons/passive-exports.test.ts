@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { runRole } from '../../../lib/daemons/roles';
 import { configuredExports, currentExports } from '../../../lib/host/exports';
 import { takeLock } from '../../../lib/host/lock';
-import { lockFile } from '../../../lib/site/journal';
+import { lockFile } from '../../../lib/journal/journal';
 import { machine } from '../agents/machine';
 import { recorded } from '../check/samples';
 

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { databaseTool, requiredTools, usefulTools } from '../../../lib/site/facts/tools';
+import { databaseTool, requiredTools, usefulTools } from '../../../lib/inspection/facts/tools';
 import { dependencies } from '../../../packaging/packages/common';
 
 test('the packages bring every program that check asks for, except the clients of database servers', async (t) => {

@@ -2,16 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { remedyLines } from '../../../lib/cluster/remedy';
 import { provisionFor } from '../../../lib/database/provisions';
 import { partProblem, signatureProblem } from '../../../lib/features/drbd/admission';
+import { remedyLines } from '../../../lib/findings/remedy';
 import { bootId } from '../../../lib/host/run-state';
+import { accountDifferences } from '../../../lib/inspection/facts/node-differences';
+import { unlistedFinding } from '../../../lib/inspection/rules/cluster';
+import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/mounts';
+import { resolverFinding } from '../../../lib/inspection/rules/names';
+import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { ownCopyFinding } from '../../../lib/readiness/comparison/own-copy-finding';
-import { accountDifferences } from '../../../lib/site/facts/node-differences';
-import { unlistedFinding } from '../../../lib/site/rules/cluster';
-import { mountProblems, remountAdvice } from '../../../lib/site/rules/mounts';
-import { resolverFinding } from '../../../lib/site/rules/names';
-import { nodeFinding } from '../../../lib/site/rules/takeover-obstacles';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../check/drbd-samples';
 import { checked, goodFacts } from '../check/samples';
@@ -135,7 +135,7 @@ function renumbering(kind: 'users' | 'groups', table: string, calls: RegExp): Ro
   const node = (name: string, id: number) => ({ node: name, accounts: { users: {}, groups: {}, [kind]: { ops: id } } });
   const owners = { users: [], groups: [], [kind]: [1001] };
   return {
-    source: { 'lib/site/facts/node-differences.ts': ['usermod -u', 'groupmod -g', 'chown -h', 'chgrp -h'] },
+    source: { 'lib/inspection/facts/node-differences.ts': ['usermod -u', 'groupmod -g', 'chown -h', 'chgrp -h'] },
     print: () => remedyLines(accountDifferences(owners, [node('mn1', 1001), node('mn2', 1002)], '/shared')[0].advice),
     on: 'mn2',
     prepare: writing({ [`mn1/etc/${table}`]: 'ops:x:1001:\nalice:x:1002:\n', [`mn2/etc/${table}`]: 'ops:x:1002:\n' }),
@@ -190,7 +190,7 @@ export const rows: Readonly<Record<string, Row>> = {
     },
   },
   'resuming I/O on DRBD': {
-    source: { 'lib/site/rules/replication.ts': ['drbdadm resume-io …'] },
+    source: { 'lib/inspection/rules/replication.ts': ['drbdadm resume-io …'] },
     print: async () =>
       adviceOf(await drbdFacts({ drbd: 'Primary UpToDate Connected Established UpToDate user' }), 'drbd-replication'),
     on: 'mn2',
@@ -205,13 +205,13 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   'confirming that a failed node is off': {
     ...peerGone,
-    source: { 'lib/site/rules/takeover-obstacles.ts': ['stonith_admin --confirm …'] },
+    source: { 'lib/inspection/rules/takeover-obstacles.ts': ['stonith_admin --confirm …'] },
     print: () => linesOf(nodeFinding('mn2', { unclean: true, online: false })),
     effect: { calls: 'mn1: stonith_admin --confirm mn2\n' },
   },
   'removing a node from Pacemaker': {
     ...peerGone,
-    source: { 'lib/site/rules/cluster.ts': ['crm_node --force --remove …'] },
+    source: { 'lib/inspection/rules/cluster.ts': ['crm_node --force --remove …'] },
     print: () => linesOf(unlistedFinding('mn2')),
     effect: { calls: 'mn1: crm_node --force --remove mn2\n' },
   },
@@ -220,7 +220,7 @@ export const rows: Readonly<Record<string, Row>> = {
   'giving a user another id': renumbering('users', 'passwd', /^mn2: usermod -u 1001 ops\nmn2: find .* -uid 1002 /),
   'giving a group another id': renumbering('groups', 'group', /^mn2: groupmod -g 1001 ops\nmn2: find .* -gid 1002 /),
   'new certificates': {
-    source: { 'lib/site/rules/certificates.ts': ['cp -aH /etc/xcat', 'xcatconfig -c'] },
+    source: { 'lib/inspection/rules/certificates.ts': ['cp -aH /etc/xcat', 'xcatconfig -c'] },
     print: async () => adviceOf(await goodFacts({ certificates: { known: [] } }), 'certificates-there'),
     on: 'mn1',
     prepare: writing({
@@ -233,7 +233,7 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   "reinstalling xCAT's packages": {
     source: {
-      'lib/site/rules/upgrades.ts': ['cp -aH /install/postscripts', '--reinstall', 'dnf reinstall', '--force'],
+      'lib/inspection/rules/upgrades.ts': ['cp -aH /install/postscripts', '--reinstall', 'dnf reinstall', '--force'],
     },
     async print() {
       const known = { family: 'redHat', total: 9, outdated: [{ path: '/install/postscripts/a', package: 'xCAT' }] };
@@ -274,7 +274,7 @@ export const rows: Readonly<Record<string, Row>> = {
     outdatedBy: { 'a start of the server': writing({ 'mn2/unit-mariadb': 'active\n' }) },
   },
   "replacing NetworkManager's link": {
-    source: { 'lib/site/rules/names.ts': ['cp --remove-destination'] },
+    source: { 'lib/inspection/rules/names.ts': ['cp --remove-destination'] },
     print: () => linesOf(resolverFinding('10.88.0.100', { keeper: 'NetworkManager' })).slice(0, 2),
     on: 'mn1',
     prepare(hosts) {

@@ -6,7 +6,7 @@ import { restorePlan, restoreWarnings } from '../../../lib/backup/restore/plan';
 import { openSource } from '../../../lib/backup/restore/source';
 import { unpack } from '../../../lib/host/files/archive';
 import { setSelfCommand } from '../../../lib/host/programs/self';
-import type { OwnerLease } from '../../../lib/steps/owner-lease';
+import type { OwnerLease } from '../../../lib/runner/owner-lease';
 import { attachmentsOf, standardPaths } from '../../../lib/xcat/layout';
 import { writeFiles } from '../backup/lived-in-files';
 import { options, recordingReporter, sampleContext } from '../setup/samples';

@@ -4,9 +4,9 @@ import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { resourceDefinitions } from '../../../lib/cluster/configuration/resources';
 import { registeredParameters } from '../../../lib/cluster/state/group';
+import { configuredSettings } from '../../../lib/inspection/facts/settings';
 import { parameterProblems } from '../../../lib/ocf/parameters';
 import { type Cib, parseCib, primitives, valuesOf } from '../../../lib/pacemaker/cib';
-import { configuredSettings } from '../../../lib/site/facts/settings';
 import { cibText, sectionOf, templates } from '../cluster/sources';
 import { recordOf, releases } from './recorded';
 

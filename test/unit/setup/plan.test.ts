@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { test } from 'tap';
+import { Journal } from '../../../lib/journal/journal';
+import { needsActivation } from '../../../lib/runner/step';
 import { plan, removalPlan } from '../../../lib/setup/plan';
-import { Journal } from '../../../lib/site/journal';
-import { allowedNodes, notJoined } from '../../../lib/steps/membership';
-import { needsActivation } from '../../../lib/steps/step';
+import { allowedNodes, notJoined } from '../../../lib/transfer/membership';
 import { options, record, sampleContext } from './samples';
 
 test('the data is copied first, the copy is changed, and DNS and DHCP are stopped last', async (t) => {

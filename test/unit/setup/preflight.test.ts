@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import type { HeldAddress } from '../../../lib/host/network/addresses';
+import { maskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/admission';
+import { Refusal } from '../../../lib/runner/refusal';
 import { preflight } from '../../../lib/setup/preflight';
-import { Refusal } from '../../../lib/site/refusal';
-import { maskWarning, vipPlacementProblem } from '../../../lib/site/rules/admission';
 import { printed, recordingLog } from '../support';
 import { options } from './samples';
 

@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import { fileSystemOf } from '../../../lib/cluster/configuration/storage';
+import type { OptionTexts } from '../../../lib/options';
+import { Refusal } from '../../../lib/runner/refusal';
 import { optionsKey, readOptions } from '../../../lib/setup/read-options';
-import type { OptionTexts } from '../../../lib/site/options';
-import { Refusal } from '../../../lib/site/refusal';
 
 const good: OptionTexts = { directory: '/shared/', nic: 'eth0', ip: '10.0.0.100' };
 

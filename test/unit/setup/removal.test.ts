@@ -1,7 +1,7 @@
 import { test } from 'tap';
+import { isReplaced, type RemovalState, removalProblem } from '../../../lib/inspection/rules/removal';
+import type { RemovalContext } from '../../../lib/runner/step';
 import { copyBack } from '../../../lib/setup/steps/copy-back';
-import { isReplaced, type RemovalState, removalProblem } from '../../../lib/site/rules/removal';
-import type { RemovalContext } from '../../../lib/steps/step';
 import { printed } from '../support';
 import { sampleContext } from './samples';
 

@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
+import { withoutRemovedNodes } from '../../../lib/inspection/rules/agreement';
+import { unlistedNodes } from '../../../lib/inspection/rules/cluster';
+import { probeFinding } from '../../../lib/inspection/rules/placement-causes';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { withoutRemovedNodes } from '../../../lib/site/rules/agreement';
-import { unlistedNodes } from '../../../lib/site/rules/cluster';
-import { probeFinding } from '../../../lib/site/rules/placement-causes';
 import { printed } from '../support';
 import { record } from './samples';
 

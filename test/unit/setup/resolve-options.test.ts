@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import { optionsOfPair } from '../../../lib/backup/backup';
+import { requestedSettings } from '../../../lib/inspection/facts/settings';
+import type { SetupOptions } from '../../../lib/options';
 import { rowsWith } from '../../../lib/setup/read-options';
 import { disagreements, recordedOptions, resolveOptions } from '../../../lib/setup/resolve-options';
-import { requestedSettings } from '../../../lib/site/facts/settings';
-import type { SetupOptions } from '../../../lib/site/options';
 import { printed } from '../support';
 import { options, record } from './samples';
 

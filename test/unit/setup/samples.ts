@@ -1,9 +1,9 @@
+import { Journal } from '../../../lib/journal/journal';
 import type { Log } from '../../../lib/ocf/log';
-import { Journal } from '../../../lib/site/journal';
-import type { SetupOptions } from '../../../lib/site/options';
-import type { Reporter } from '../../../lib/site/reporter';
-import { OwnerLease } from '../../../lib/steps/owner-lease';
-import type { SetupContext } from '../../../lib/steps/step';
+import type { SetupOptions } from '../../../lib/options';
+import { OwnerLease } from '../../../lib/runner/owner-lease';
+import type { Reporter } from '../../../lib/runner/reporter';
+import type { SetupContext } from '../../../lib/runner/step';
 import type { NodeRecord } from '../../../lib/xcat/records/node-record';
 
 /** Sample set-up options. */

@@ -1,10 +1,10 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { type Test, test } from 'tap';
+import { driverTool } from '../../../lib/inspection/facts/tools';
 import { Deadline } from '../../../lib/ocf/deadline';
+import type { SetupOptions } from '../../../lib/options';
+import { Refusal } from '../../../lib/runner/refusal';
 import { softwareProblems } from '../../../lib/setup/software-preflight';
-import { driverTool } from '../../../lib/site/facts/tools';
-import type { SetupOptions } from '../../../lib/site/options';
-import { Refusal } from '../../../lib/site/refusal';
 import { parseCfgloc } from '../../../lib/xcat/cfgloc';
 import { distributionOf, packageName } from '../../../lib/xcat/distribution';
 import { machine, type Program } from '../agents/machine';

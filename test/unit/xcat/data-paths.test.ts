@@ -1,10 +1,10 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
+import { findingText } from '../../../lib/findings/finding';
+import { hostFiles, type OutsidePlace, outsidePlaces } from '../../../lib/inspection/facts/unshared-paths';
+import { outsideFinding, type Unshared, unsharedFindings } from '../../../lib/inspection/rules/data';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { hostFiles, type OutsidePlace, outsidePlaces } from '../../../lib/site/facts/unshared-paths';
-import { findingText } from '../../../lib/site/finding';
-import { outsideFinding, type Unshared, unsharedFindings } from '../../../lib/site/rules/data';
 import type { Row } from '../../../lib/xcat/client';
 import { configuredPaths } from '../../../lib/xcat/data-paths';
 

@@ -1,5 +1,5 @@
 import type { CheckFacts } from '../../../../lib/check/inspect';
-import type { Tables } from '../../../../lib/site/facts/xcat';
+import type { Tables } from '../../../../lib/inspection/facts/xcat';
 import type { Edits } from '../samples';
 
 /** A defect, and the check that reports it. */

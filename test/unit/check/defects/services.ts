@@ -1,6 +1,6 @@
 import type { Starters } from '../../../../lib/host/programs/unit-starters';
-import { valueOrSkip } from '../../../../lib/site/fact';
-import type { StarterFacts } from '../../../../lib/site/facts/unit-starters';
+import { valueOrSkip } from '../../../../lib/inspection/fact';
+import type { StarterFacts } from '../../../../lib/inspection/facts/unit-starters';
 import { type Defect, provisioning, tables } from './edits';
 
 const unitId = 'xcat-unit-slurmctld';

@@ -2,8 +2,8 @@ import { test } from 'tap';
 import { strayMounts } from '../../../../lib/host/storage/attaching';
 import { visibleTree } from '../../../../lib/host/storage/local-tree';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
-import { mountFilters, mountsPlan } from '../../../../lib/steps/copy';
-import { inPlaceCopies } from '../../../../lib/steps/local-copy';
+import { mountFilters, mountsPlan } from '../../../../lib/transfer/copy';
+import { inPlaceCopies } from '../../../../lib/transfer/local-copy';
 
 const host = `1 0 8:1 / / rw - ext4 /dev/sda1 rw
 2 1 8:16 / /shared rw - xfs /dev/sdb rw

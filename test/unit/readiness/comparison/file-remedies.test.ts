@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
-import { remedyLines } from '../../../../lib/cluster/remedy';
+import { remedyLines } from '../../../../lib/findings/remedy';
 import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
 import { measure } from '../../../../lib/readiness/comparison/measure';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';

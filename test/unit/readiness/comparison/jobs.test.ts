@@ -1,6 +1,6 @@
 import { chmodSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { remedyLines, remedyText } from '../../../../lib/cluster/remedy';
+import { remedyLines, remedyText } from '../../../../lib/findings/remedy';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
 import { jobFinding, unguardedFindings } from '../../../../lib/readiness/comparison/state-findings';
 import { listed, onHost } from './hosts';

@@ -1,12 +1,12 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
-import { remedyText } from '../../../../lib/cluster/remedy';
+import { findingText } from '../../../../lib/findings/finding';
+import { remedyText } from '../../../../lib/findings/remedy';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { comparisons, findingsOf } from '../../../../lib/readiness/comparison/comparisons';
 import { measure } from '../../../../lib/readiness/comparison/measure';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
 import { clusterMountPoints, namedOnHost, networksIn } from '../../../../lib/readiness/comparison/scope';
-import { findingText } from '../../../../lib/site/finding';
 import { key, listed, minute, onHost } from './hosts';
 
 interface Preparation {

@@ -1,10 +1,10 @@
 import { type Test, test } from 'tap';
+import { mentionsPlan, readdressPlan, readdressProblems } from '../../../../lib/readdressing/service-files';
 import {
   configurationPlaces,
   readdressedFiles,
   siteConfigurations,
 } from '../../../../lib/services/data/site-configuration';
-import { mentionsPlan, readdressPlan, readdressProblems } from '../../../../lib/steps/readdress';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
 import { hosts } from './rewrite-samples';

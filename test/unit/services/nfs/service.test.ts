@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
+import { exportsWithoutFsid } from '../../../../lib/inspection/facts/host';
 import { nfs } from '../../../../lib/services/nfs/service';
-import { exportsWithoutFsid } from '../../../../lib/site/facts/host';
 import { rememberAttached } from '../../../../lib/xcat/attached';
 import { machine } from '../../agents/machine';
 

@@ -66,7 +66,7 @@ test('valid requests are carried out, also with the fields of a later release', 
 });
 
 test("the active node's view is checked, and may hold the records of every release", async (t) => {
-  const { viewShape } = await import('../../../../lib/steps/relay/protocol.js');
+  const { viewShape } = await import('../../../../lib/runner/relay/protocol.js');
   for (const release of releases) {
     const stored = (name: string) =>
       JSON.parse(JSON.parse(recordOf(release, 'files.json'))[`/shared/.xcatha/${name}.json`]);

@@ -1,6 +1,6 @@
 import { test } from 'tap';
+import { addressingHere } from '../../../../lib/inspection/facts/host-addresses';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { addressingHere } from '../../../../lib/site/facts/host-addresses';
 import { singleHostAddressing } from '../../../../lib/xcat/references/addressing';
 import { corrections } from '../../../../lib/xcat/references/corrections';
 import { withChanges } from '../../../../lib/xcat/references/rows';

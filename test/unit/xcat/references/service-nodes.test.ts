@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { nodeCommands } from '../../../../lib/steps/references';
+import { nodeCommands } from '../../../../lib/readdressing/tables';
 import { corrections } from '../../../../lib/xcat/references/corrections';
 import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
 import { bypassingNetworks, serviceNodeRange } from '../../../../lib/xcat/references/service-nodes';

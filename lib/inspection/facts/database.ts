@@ -1,0 +1,112 @@
+import { mistakeOfStarted } from '../../database/database-server';
+import { databaseFor, serverKinds } from '../../database/engines';
+import { filesOutside } from '../../database/outside-files';
+import type { FileLocation } from '../../database/provision';
+import { provisionFor } from '../../database/provisions';
+import { querySiteTable, riskySettings } from '../../database/server-kind';
+import { addressesOf } from '../../host/names/resolver';
+import { databaseContext } from '../../local-services';
+import type { Deadline } from '../../ocf/deadline';
+import type { ReasonId } from '../../ocf/exit-reasons';
+import { messageOf } from '../../ocf/failure';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import { parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
+import { serviceNodes } from '../../xcat/client';
+import { type DatabaseEngine, standardPaths } from '../../xcat/layout';
+import type { Settings } from './settings';
+
+/** The result of a test query to xCAT's database from this node. */
+interface DatabaseAnswer {
+  /** Why the query failed; undefined if it succeeded. */
+  readonly problem: string | undefined;
+  /** The exit reason that xcat-db would give for a server's problem. */
+  readonly id?: ReasonId;
+  /** Server settings with which a crash loses committed transactions. */
+  readonly risks: readonly string[];
+}
+
+/**
+ * Queries xCAT's database from this node, as cfgloc specifies. A server is queried over the network, which also proves that the passive
+ * node has access. @throws Failure `storage-*`.
+ */
+export async function databaseAnswer(
+  engine: DatabaseEngine,
+  directory: string | undefined,
+  deadline: Deadline,
+): Promise<DatabaseAnswer> {
+  const context = databaseContext(deadline);
+  if (engine === 'sqlite') {
+    const problem = await databaseFor(engine).checkDeeply(context).catch(messageOf);
+    return { problem: typeof problem === 'string' ? problem : problem?.message, risks: [] };
+  }
+  const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
+  const kind = serverKinds[engine];
+  const failed = await querySiteTable(kind, connection, context);
+  const mistake = failed?.id === 'db-waits' ? undefined : await mistakeOfStarted(kind, connection, context);
+  if (mistake) return { problem: mistake, id: 'db-config', risks: [] };
+  if (failed) return { problem: failed.message, id: failed.id, risks: [] };
+  return { problem: undefined, risks: await riskySettings(kind, connection, context) };
+}
+
+/**
+ * The clients of xCAT's database that have no access to its server, which runs on this node; none with SQLite.
+ * @throws Failure `db-provision`.
+ */
+export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline) {
+  const provision = provisionFor(engine);
+  if (provision === undefined) return [];
+  const clients = await databaseClients(deadline);
+  const all = clients.flatMap(({ addresses }) => addresses);
+  const out = await provision.withoutAccess(all, deadline);
+  return clients.filter(({ addresses }) => addresses.some((address) => out.includes(address)));
+}
+
+/** Why the server that is installed here cannot work on the shared data; undefined where it can. @throws Failure `storage-*`. */
+export async function databaseMisfit(
+  engine: DatabaseEngine,
+  directory: string,
+  deadline: Deadline,
+): Promise<string | undefined> {
+  if (engine === 'sqlite') return undefined;
+  const kind = serverKinds[engine];
+  const context = databaseContext(deadline);
+  for (const server of await kind.dataBelow(directory, deadline)) {
+    const problem = await kind.requireFittingVersion(server, context).then(() => undefined, messageOf);
+    if (problem !== undefined) return problem;
+  }
+  return undefined;
+}
+
+/**
+ * The files of xCAT's database that do not move with the management node. Before the set-up: those that would not.
+ * `directory` is the shared one, once it holds the data. @throws Failure `db-*`, `storage-*`.
+ */
+export async function databaseFilesOutside(
+  settings: Settings | undefined,
+  directory: string | undefined,
+  isActive: boolean,
+  deadline: Deadline,
+): Promise<FileLocation[]> {
+  const engine = settings?.database ?? parseCfgloc(await readCfgloc(deadline)).engine;
+  if (engine === 'other') return [];
+  const sharedPaths = settings?.attachments.map(({ path }) => path) ?? standardPaths(engine);
+  return filesOutside({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
+}
+
+/**
+ * The hosts that need access to xCAT's database, from any of their addresses. A cluster `node` connects from its own address, even as the
+ * management node: the kernel does not send from the virtual one. `service` nodes are known while xcatd answers.
+ */
+export async function databaseClients(deadline: Deadline) {
+  const nodes = corosyncNodes().map(({ name, address }) => ({
+    name: name ?? address ?? '',
+    kind: 'node' as const,
+    // corosync may have a network of its own.
+    hosts: [name, address].filter((host) => host !== undefined),
+  }));
+  const services = await serviceNodes(deadline).catch(() => []);
+  const clients = [...nodes, ...services.map((name) => ({ name, kind: 'service' as const, hosts: [name] }))];
+  return Promise.all(
+    clients.map(async ({ name, kind, hosts }) => ({ name, kind, addresses: await addressesOf(hosts, deadline) })),
+  );
+}

@@ -1,0 +1,266 @@
+import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { agentDefinitions } from '../../cluster/configuration/resources';
+import type { Situation } from '../../cluster/state/situation';
+import { databaseFor } from '../../database/engines';
+import { configuredExports } from '../../host/exports';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
+import { readHosts } from '../../host/names/hosts-file';
+import { hostsEncodingProblem, isInPlace, missingSettingText, nameSettings } from '../../host/names/name-service';
+import { otherHostAnswering } from '../../host/network/neighbours';
+import { listeningPorts } from '../../host/network/ports';
+import { run } from '../../host/programs/run';
+import { unitProcesses } from '../../host/programs/unit-processes';
+import { isEnabledAtBoot } from '../../host/programs/units';
+import { strayMountTexts } from '../../host/storage/attaching';
+import { type Attachment, attachmentState, keptNewerDirectories } from '../../host/storage/attachment';
+import { freeSpace } from '../../host/storage/directory';
+import { localSubmounts } from '../../host/storage/local-tree';
+import { sharedStorage } from '../../host/storage/storage';
+import { isPseudo } from '../../host/storage/submounts';
+import { bootUnits } from '../../local-services';
+import { Deadline } from '../../ocf/deadline';
+import { attempt } from '../../ocf/failure';
+import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
+import { pendingRejection } from '../../services/actions/review-config';
+import { catalogue } from '../../services/catalogue';
+import { notesOf } from '../../services/faults/notes';
+import { currentServices, serviceProblem } from '../../services/monitor/processes';
+import { roleIsExported } from '../../services/nfs/service';
+import { latestSite, type Running, running } from '../../services/running';
+import { ownedUnitNames } from '../../services/selection';
+import { currentAttachments } from '../../xcat/attached';
+import type { DatabaseEngine } from '../../xcat/layout';
+import { uncollectedFiles } from '../../xcat/records/listings';
+import { attachObstacle } from './local-path';
+import type { Settings } from './settings';
+
+/** The agents that are not installed on this node. */
+export function missingAgents(): string[] {
+  return agentDefinitions
+    .map(({ name }) => name)
+    .filter((name) => !existsSync(join('/usr/lib/ocf/resource.d/xcat', name)));
+}
+
+/** The state of all units of the management node, including the database's. @throws Failure as run. */
+export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
+  const atBoot = bootUnits(database);
+  // On Debian an umbrella unit starts the database servers. Only that unit is enabled by hand; a generator enables the others.
+  const names = [...new Set([...atBoot, ...databaseFor(database).runningUnits()])];
+  const maintained = ownedUnitNames(running.all().flatMap(({ services }) => services));
+  return Promise.all(
+    names.map(async (unit) => ({
+      unit,
+      enabled: atBoot.includes(unit) && (await isEnabledAtBoot(unit, deadline)),
+      /** A resource that runs here disables it again. */
+      ...(maintained.includes(unit) && { isMaintained: true }),
+      running: unitProcesses(unit).length > 0,
+    })),
+  );
+}
+
+/** Whether Pacemaker and the quorum device daemon are enabled and running. Corosync is left out, because Pacemaker starts it. */
+export async function clusterUnits(deadline: Deadline) {
+  const units = ['pacemaker', ...(hasQuorumDevice(readLocalFile(corosyncConf) ?? '') ? ['corosync-qdevice'] : [])];
+  return Promise.all(
+    units.map(async (unit) => ({
+      unit,
+      enabled: await isEnabledAtBoot(unit, deadline),
+      running: unitProcesses(unit).length > 0,
+    })),
+  );
+}
+
+/** The running time service, and whether the clock is synchronised, if timedatectl reports that. */
+export async function timeFacts(deadline: Deadline) {
+  const candidates = [...catalogue.ntp.candidates(), 'systemd-timesyncd'];
+  const service = candidates.find((unit) => unitProcesses(unit).length > 0);
+  const args = ['show', '--property=NTPSynchronized', '--value'];
+  const answer = await run('timedatectl', args, { deadline, timeoutMs: 5000 });
+  const said = answer.code === 0 ? answer.stdout.trim() : '';
+  return { service, synchronised: said === 'yes' ? true : said === 'no' ? false : undefined };
+}
+
+const ownDirectory = '/var/lib/xcatha';
+
+/** The free space in the local directories that a management node writes to. @throws Failure as runOk. */
+export function localRoom(deadline: Deadline) {
+  const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log', '/etc'];
+  return Promise.all(
+    places.map(async (path) => {
+      const { bytes, inodes } = await freeSpace(path, deadline);
+      return {
+        path,
+        freeBytes: bytes,
+        /** Undefined where the file system has no fixed number. */
+        freeInodes: inodes,
+        isReadOnly: !attempt(() => accessSync(path, constants.W_OK) ?? true, 'EROFS'),
+      };
+    }),
+  );
+}
+
+/** Where scheduled jobs are configured. */
+const schedulePlaces = [
+  '/etc/crontab',
+  ...['d', 'hourly', 'daily', 'weekly'].map((name) => `/etc/cron.${name}`),
+  ...['/var/spool/cron', '/var/spool/cron/crontabs', '/var/spool/cron/tabs', '/etc/systemd/system'],
+];
+
+/** Lines that put xCAT's commands into PATH: its profile, a PATH of their own, or a login shell. */
+const setsXcatPath =
+  /^(?!\s*#).*(\/etc\/profile|PATH\s*=.*(xcat|XCATROOT)|sh +(-\w*l|--login)|\b(su|runuser) +-l? )|^#!.* -l/m;
+
+/** Local files that back xCAT up on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
+export function backupJobFiles(): string[] {
+  const environment = readLocalFile('/etc/environment') ?? '';
+  return filesIn(schedulePlaces).filter((file) => {
+    const text = readLocalFile(file) ?? '';
+    if (/^[^#\n]*\bxcatha-setup\b[^#\n]*\sbackup\b/m.test(text)) return true;
+    return /^[^#]*\bdumpxCATdb\b/m.test(text) && setsXcatPath.test(`${text}\n${environment}`);
+  });
+}
+
+/** Where distributions keep the boot-time configuration of network interfaces. */
+const networkPlaces = [
+  '/etc/network/interfaces',
+  '/etc/network/interfaces.d',
+  '/etc/netplan',
+  '/etc/systemd/network',
+  '/etc/sysconfig/network-scripts',
+  '/etc/sysconfig/network',
+  '/etc/NetworkManager/system-connections',
+];
+
+/** Local files that give this address to an interface at boot: not those that only name it as a name server. Throws system errors. */
+export function filesWithAddress(ip: string): string[] {
+  const quoted = ip.replace(/[.]/g, '\\.');
+  const given = new RegExp(
+    `^(?!\\s*#).*(?:(?<![\\d.])${quoted}/\\d|(?:IPADDR\\w*=|\\baddress\\s+)["']?${quoted}(?![\\d.]))`,
+    'm',
+  );
+  return filesIn(networkPlaces).filter((file) => given.test(readLocalFile(file) ?? ''));
+}
+
+/** Lists the given files, and the files directly inside the given directories. */
+function filesIn(places: readonly string[]): string[] {
+  return places.flatMap((place) => {
+    const stat = statSync(place, { throwIfNoEntry: false });
+    if (stat?.isFile()) return [place];
+    if (!stat?.isDirectory()) return [];
+    return readdirSync(place, { withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map((entry) => join(place, entry.name));
+  });
+}
+
+/**
+ * The state of each xCAT path, read only from the local disk and the mount table. `obstacle`: why it could not be attached in a takeover.
+ * `newer`: local directories with content that replaced the path and is not in the shared data.
+ */
+export function pathFacts({ attachments, attach }: Settings) {
+  return attachments.map((attachment) => {
+    const obstacle = attachObstacle(attachment, attach);
+    const { path } = attachment;
+    const mounts = strayMountTexts(currentAttachments().find((one) => one.path === path) ?? attachment);
+    const uncollected = uncollectedFiles(path);
+    return {
+      ...attachment,
+      ...(uncollected !== undefined && { uncollected }),
+      state: attachmentState(attachment),
+      newer: keptNewerDirectories(path),
+      obstacle,
+      mounts,
+    };
+  });
+}
+
+/**
+ * This node's own mounts below the paths, which the shared data covers. Those whose content the set-up has copied are left out: if the
+ * shared `directory` cannot be seen from here, the node's own disks are taken to be such.
+ */
+export async function coveredMounts(
+  attachments: readonly Attachment[],
+  directory: string | undefined,
+  deadline: Deadline,
+) {
+  const covered = new Set<string>();
+  for (const attachment of attachments) {
+    for (const { name, isOwnDisk } of localSubmounts(attachment).filter((mount) => !isPseudo(mount))) {
+      const words = ['/usr/bin/find', attachment.source + name, '-maxdepth', '0', '!', '-empty'];
+      const isCopied = directory ? (await sharedStorage(directory, deadline).run(words)).stdout !== '' : isOwnDisk;
+      if (!isCopied) covered.add(attachment.path + name);
+    }
+  }
+  return [...covered];
+}
+
+/** Finds another host that answers for the virtual address. Skipped while the group runs on another node, which is meant to answer. */
+export async function otherHolder(
+  { ip, nic }: Settings,
+  isActive: boolean,
+  situation: Situation | undefined,
+  deadline: Deadline,
+): Promise<string | undefined> {
+  const isFree = situation?.resources.every(({ nodes }) => nodes.length === 0) ?? false;
+  if (nic === undefined || (!isActive && !isFree)) return undefined;
+  return otherHostAnswering(ip, nic, deadline, isActive);
+}
+
+/**
+ * This node's hosts file and host name. `lost`: the name resolution settings of the management node that are not in effect. Pass `settings`
+ * only on the active node. Throws system errors.
+ */
+export function nameFacts(settings: Settings | undefined) {
+  const misread = hostsEncodingProblem();
+  const names = {
+    hosts: readHosts(),
+    hostname: currentHostname(),
+    isFixed: isHostnameFixed(),
+    ...(misread && { misread }),
+  };
+  if (!settings) return { ...names, lost: [] };
+  const { ip, hostname, setHostname, setNameserver } = settings;
+  const wanted = nameSettings(ip, setHostname ? hostname : undefined, setNameserver);
+  return { ...names, lost: wanted.filter((setting) => !isInPlace(setting)).map(missingSettingText) };
+}
+
+const checkersMs = 20_000;
+
+/** The services that xcat-services has started on this node, each with any problem that /proc, its checker or the last request shows. */
+export async function serviceFacts() {
+  const listening = listeningPorts();
+  const deadline = Deadline.in(checkersMs);
+  const factsOf = (resource: string, known: Running) => {
+    const site = latestSite(known);
+    return currentServices(known).map(async (service) => {
+      const { name, units } = service;
+      const loss = serviceProblem(service, { ...known, site }, listening);
+      const { down, unanswered, refusal, replaced } = notesOf(resource)[name] ?? {};
+      const rejection = loss && down ? down : await pendingRejection(service, site, deadline, refusal);
+      // Until a monitor has found the cause of a loss, both are shown.
+      const problems = [down ? undefined : loss, rejection ?? (loss ? undefined : unanswered)].flatMap(
+        (one) => one?.message ?? [],
+      );
+      return { name, units, problem: problems.join('; ') || undefined, ...(replaced && { notice: replaced.message }) };
+    });
+  };
+  const facts = await Promise.all(
+    running.resources().flatMap((resource) => {
+      const known = running.recall(resource);
+      return known ? factsOf(resource, known) : [];
+    }),
+  );
+  // Until its next start, a resource still lists a service that another resource has taken over.
+  return facts.filter(({ name }, at) => facts.findIndex((other) => other.name === name) === at);
+}
+
+/** The exported paths of the shared data whose file handles would differ on the other node; undefined if none is exported. */
+export function exportsWithoutFsid(attachments: readonly Attachment[]): string[] | undefined {
+  if (!roleIsExported()) return undefined;
+  const shared = attachments.flatMap((one) => [one.path, one.source]);
+  const without = configuredExports().filter(({ options }) => !options.some((option) => option.startsWith('fsid=')));
+  return [...new Set(without.map(({ path }) => path))].filter((path) => isBelow(path, shared));
+}

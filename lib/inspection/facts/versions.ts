@@ -1,0 +1,38 @@
+import { databaseFor } from '../../database/engines';
+import { osRelease } from '../../host/os-release';
+import { databaseContext } from '../../local-services';
+import type { Deadline } from '../../ocf/deadline';
+import { xcatVersion } from '../../xcat/installation';
+import type { DatabaseEngine } from '../../xcat/layout';
+import type { NodeRecord } from '../../xcat/records/node-record';
+
+/** The versions that must match on all nodes. */
+export type Versions = Pick<NodeRecord, 'xcatVersion' | 'distribution' | 'databaseVersion'>;
+
+/**
+ * The versions on this node. While xcatd is starting and does not answer, the xCAT version comes from this node's `own` record. `records`:
+ * those of all nodes that have joined. @throws Error.
+ */
+export async function versionsHere(
+  database: DatabaseEngine,
+  deadline: Deadline,
+  own: NodeRecord | undefined,
+  records: readonly NodeRecord[] = [],
+): Promise<Versions> {
+  const version = (await xcatVersion(deadline)) ?? own?.xcatVersion;
+  if (version === undefined) {
+    throw new Error('lsxcatd -v reports no xCAT version: check that xCAT works on this node');
+  }
+  const databaseVersion = await databaseFor(database).version(databaseContext(deadline), records[0]?.databaseVersion);
+  return {
+    xcatVersion: version,
+    distribution: distributionName(),
+    ...(databaseVersion === undefined ? {} : { databaseVersion }),
+  };
+}
+
+/** The distribution with its major release: within one, nodes are upgraded one after the other. */
+function distributionName(): string {
+  const { id, version } = osRelease();
+  return `${id} ${version.split('.')[0] ?? ''}`.trim();
+}

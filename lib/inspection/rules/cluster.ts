@@ -1,0 +1,193 @@
+import { tuningProperties } from '../../cluster/configuration/model';
+import { optInCluster, registeredParameters } from '../../cluster/state/group';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { onlyWithout, remedy } from '../../findings/remedy';
+import { startAdvice } from '../../pacemaker/access';
+import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
+import { corosyncNodes, missingNodeNames } from '../../pacemaker/corosync';
+import { isSameNode } from '../../pacemaker/fencing/devices';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import type { Cluster } from '../facts/cluster';
+import { crmHandlers } from '../facts/replication';
+import { type Check, check, clusterOrSkip, obstaclesFor } from '../questions';
+import { probeFinding } from './placement-causes';
+import { quorumFinding } from './survival';
+import { nodeFinding, shutdownLockFinding } from './takeover-obstacles';
+import { startObstacles } from './unfinished-data';
+
+/** Corosync and Pacemaker. */
+export const clusterChecks: readonly Check[] = [
+  check('cluster-running', 'the cluster answers on this node', ({ cluster, localSet }) => {
+    const judged = localSet === undefined ? warning : problem;
+    if (!('known' in cluster)) return judged(cluster.why, startAdvice);
+    if (!cluster.known) return judged('no cluster software here', 'install corosync, pacemaker and crmsh or pcs');
+    const { node, situation } = cluster.known;
+    return ok(`Pacemaker ${situation.release ?? ''}, this node is ${node}`);
+  }),
+  // This runs even without an answer from the cluster: before Pacemaker 2.0.3, crm_mon has no output that xcatha can read.
+  check('cluster-release', 'Pacemaker is 2.1.0 or later', (facts) => {
+    const here = valueOrSkip(facts.pacemakerRelease);
+    const ofDc = valueIfKnown(facts.cluster)?.situation.release;
+    const found = releaseFinding(here, ofDc);
+    if (found) return found;
+    if (here === undefined && ofDc === undefined) throw new NotApplicable('this node has no Pacemaker');
+    return ok(`Pacemaker ${here ?? ofDc}`);
+  }),
+  check('cluster-at-boot', 'the cluster starts at boot', (facts) => {
+    clusterOrSkip(facts);
+    const units = valueOrSkip(facts.clusterUnits);
+    const missing = units.flatMap(({ unit, enabled }) => (enabled ? [] : [unit]));
+    if (missing.length === 0) return ok(`enabled: ${units.map(({ unit }) => unit).join(', ')}`);
+    return warning(
+      `not enabled: ${listText(missing)}`,
+      `a fenced node would not rejoin the cluster: systemctl enable ${missing.join(' ')}, unless that is intended`,
+    );
+  }),
+  check('cluster-node-names', 'each node has a name in corosync.conf', (facts) => {
+    const { clusterNodes } = clusterOrSkip(facts);
+    if (facts.corosync === undefined) throw new NotApplicable('there is no corosync.conf on this node');
+    return nodeNamesFinding(facts.corosync) ?? ok(`nodelist: ${clusterNodes.join(', ')}`);
+  }),
+  check('cluster-nodes', 'all nodes are online, and may run resources', (facts) => {
+    const { cib, situation, clusterNodes } = clusterOrSkip(facts);
+    const unlisted = unlistedNodes({ situation }, facts.corosync ?? '');
+    const statusOf = (name: string) => situation.nodes.find((one) => one.name === name);
+    const stateOf = (name: string) =>
+      unlisted.includes(name) ? unlistedFinding(name) : nodeFinding(name, statusOf(name));
+    return mergeFindings(
+      ...clusterNodes.map((name) => stateOf(name) ?? probeFinding(cib, name) ?? ok(name)),
+      ...(unlisted.length > 0 ? [] : obstaclesFor('cluster-nodes', facts)),
+    );
+  }),
+  check(
+    'cluster-survivor',
+    'one node keeps quorum when the other is lost',
+    (facts) =>
+      obstaclesFor('cluster-survivor', facts)[0] ??
+      quorumFinding(clusterOrSkip(facts).cib, facts.corosync ?? '', crmHandlers(clusterOrSkip(facts).replications)) ??
+      quorumDeviceFinding(valueOrSkip(facts.clusterUnits)) ??
+      ok(facts.forecast?.loss?.votes ? 'by votequorum and corosync.conf' : 'by corosync.conf'),
+  ),
+  check('cluster-in-charge', 'the cluster has quorum, and may start and move the group', (facts) => {
+    const cluster = clusterOrSkip(facts);
+    const well = ok('quorate, and nothing is stopped or unmanaged');
+    return mergeFindings(well, ...startObstacles(cluster, facts), shutdownLockFinding(cluster.cib));
+  }),
+  check('cluster-conflicts', 'no cluster property or resource keeps the group from being registered', (facts) => {
+    const { cib, clusterNodes } = clusterOrSkip(facts);
+    if (registeredParameters(cib)) return ok('it is registered');
+    return mergeFindings(
+      ok('none'),
+      ...conflicts(cib, facts.settings?.database ?? valueIfKnown(facts.cfgloc)?.engine ?? 'other', clusterNodes),
+    );
+  }),
+  check('cluster-tuning', 'optional cluster properties for a fast takeover', (facts) => {
+    const { cib } = clusterOrSkip(facts);
+    const names = Object.keys(tuningProperties);
+    // Pacemaker 3.0.2 has renamed stonith-max-attempts.
+    const isSet = (name: string) =>
+      clusterProperty(cib, name) ?? clusterProperty(cib, name.replace('stonith-', 'fencing-'));
+    const unset = names.filter((name) => !isSet(name));
+    if (unset.length === 0) return ok(names.join(', '));
+    return ok(
+      `not set: ${listText(unset)}`,
+      'recommended: run xcatha-setup again with --tune-cluster; by default Pacemaker pauses fencing after 10 failed attempts, and a takeover is slower on a busy node',
+    );
+  }),
+];
+
+export function nodeNamesFinding(corosync: string): Finding | undefined {
+  const missing = missingNodeNames(corosync);
+  return missing && { severity: 'problem', ...missing };
+}
+
+export function quorumDeviceFinding(units: readonly { unit: string; running: boolean }[]): Finding | undefined {
+  const dead = units.find(({ unit, running }) => unit !== 'pacemaker' && !running)?.unit;
+  if (dead === undefined) return undefined;
+  return problem(
+    `${dead} does not run, so the quorum device has no vote`,
+    `systemctl start ${dead}: without it, losing a node may lose quorum`,
+  );
+}
+
+/** The resource types that run each database: systemd unit names and standard resource agents. */
+const databaseTypes = {
+  sqlite: [],
+  other: [],
+  mariadb: ['mariadb', 'mysql', 'mysqld', 'galera'],
+  postgresql: ['postgresql', 'pgsql', 'pgsqlms'],
+} as const;
+
+/**
+ * What keeps the group from being registered: an opt-in cluster, or a resource that runs xCAT or its database, as in xCAT's own recipes
+ * for Pacemaker. The cluster would restart that service while its data is copied, and later beside the management node.
+ */
+export function conflicts(cib: Cib, database: keyof typeof databaseTypes, nodes: readonly string[]): Finding[] {
+  const optIn = optInCluster(cib);
+  if (optIn) return [{ severity: 'problem', ...optIn }];
+  const types: readonly string[] = ['xcatd', ...databaseTypes[database]];
+  return primitives(cib)
+    .filter((resource) => nodes.some((node) => !isBannedFrom(cib, resource, node)))
+    .filter(({ attributes: { type = '' } }) => types.includes(type.replace(/(@.*|-\d[\d.]*)?(\.service)?$/, '')))
+    .map(({ attributes: { id = '', type } }) =>
+      problem(
+        `the cluster runs ${type} already, as its resource ${id}, and would start it again while its data is copied`,
+        remedy`stop it (${{ stop: id }}), delete it, and start the service with systemctl`,
+      ),
+    );
+}
+
+/** The first release with each feature that the agents rely on, oldest first. */
+const features = [
+  {
+    since: '2.0.5',
+    severity: 'problem',
+    effect: 'it takes a "degraded" result (190) for a failure, and would restart or move a working management node',
+  },
+  {
+    since: '2.1.0',
+    severity: 'warning',
+    effect:
+      'it has no reload-agent action, so changing a reloadable parameter restarts the resource and all after it, and its crm_simulate cannot tell whether a node would take over',
+  },
+] as const;
+
+/**
+ * Judges the release on this node and that of the Designated Controller, which differ while a cluster is upgraded: the oldest node is
+ * elected DC. Either may be unknown, and may have a build suffix, as in 2.0.4-6.el8. Undefined where both are recent enough.
+ */
+export function releaseFinding(here: string | undefined, ofDc: string | undefined): Finding | undefined {
+  const places = [
+    ['this node', here],
+    ["the cluster's DC", ofDc],
+  ] as const;
+  for (const { since, severity, effect } of features) {
+    for (const [place, version] of places) {
+      const release = /^\d+\.\d+\.\d+/.exec(version ?? '')?.[0];
+      if (release === undefined || release.localeCompare(since, 'en', { numeric: true }) >= 0) continue;
+      const evidence = `${place} has Pacemaker ${release}, which is older than ${since}; ${effect}`;
+      return { severity, evidence, remedy: 'upgrade Pacemaker to 2.1.0 or later on all nodes' };
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Nodes that have been taken out of corosync.conf, and that Pacemaker still has. In some releases, such as 2.1.5, crm_node --remove does
+ * not reach the controller, which enters the node again whenever another one joins. A node that awaits fencing does not count: it may
+ * still be running.
+ */
+export function unlistedNodes({ situation }: Pick<Cluster, 'situation'>, corosync: string): string[] {
+  const listed = corosyncNodes(corosync).map(({ name }) => name);
+  if (listed.length === 0 || listed.includes(undefined)) return [];
+  return situation.nodes
+    .filter(({ name, isMember, unclean }) => !isMember && !unclean && !listed.some((one = '') => isSameNode(one, name)))
+    .map(({ name }) => name);
+}
+
+export function unlistedFinding(node: string): Finding {
+  return problem(
+    `${node} is no longer in corosync.conf, but Pacemaker would wait to fence it after a restart of the cluster`,
+    remedy`run ${onlyWithout(node, `crm_node --force --remove ${node}`)}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
+  );
+}

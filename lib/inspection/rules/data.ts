@@ -1,0 +1,289 @@
+import { dirname } from 'node:path';
+import { outdatedPaths, retireCommand } from '../../cluster/state/retired';
+import { type Finding, listText, mergeFindings, ok, problem, sampleText, warning } from '../../findings/finding';
+import { isBelow } from '../../host/files/paths';
+import { shellWord } from '../../host/programs/shell-word';
+import type { HostMentions } from '../../xcat/files/host-mentions';
+import { missingAdvice, missingLines } from '../../xcat/files/missing';
+import { listingsDirectory } from '../../xcat/layout';
+import type { Manifest } from '../../xcat/records/manifest';
+import { groupedBy } from '../../xcat/references/change';
+import { type Fact, valueIfKnown, valueOrSkip } from '../fact';
+import { type HostFiles, type OutsidePlace, withFiles } from '../facts/unshared-paths';
+import {
+  type Check,
+  check,
+  type Facts,
+  isActive,
+  isCopiedBack,
+  isMountedElsewhere,
+  requireFinished,
+  requireTables,
+  settingsOrSkip,
+  storageOrSkip,
+} from '../questions';
+import { lostStorageAdvice } from './removal';
+import { type SharedPlaces, sharePathProblem } from './shareable-paths';
+
+export function holdersText(processes: readonly string[]): string {
+  return `a move may end ${sampleText(processes)}, whose mount namespace keeps the shared disk mounted`;
+}
+
+/** Checks that the shared directory holds the right data set, and that it is attached on the active node only. */
+export const dataChecks: readonly Check[] = [
+  check('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
+    const isRegistered = valueIfKnown(facts.cluster)?.situation.resources.length;
+    if (facts.localSet === undefined && isMountedElsewhere(facts) && isRegistered) {
+      requireFinished(facts);
+      return problem('this node belongs to no data set, and the group may run on it', 'run xcatha-setup here');
+    }
+    const { manifest } = storageOrSkip(facts);
+    const { directory } = settingsOrSkip(facts);
+    if (isCopiedBack(facts)) {
+      return problem(
+        `a removal has copied the data set of this node from ${directory} back to another node`,
+        'run xcatha-setup remove on this node, too',
+      );
+    }
+    if (manifest) return mergeFindings(setFinding(facts, manifest), contentFinding(facts, manifest));
+    requireFinished(facts);
+    return problem(
+      `${directory} holds no data set (.xcatha/manifest.json)`,
+      `mount the shared storage there; ${lostStorageAdvice}`,
+    );
+  }),
+  check(
+    'data-attached',
+    'the paths lead to the shared directory on the management node, and are local on the passive node',
+    (facts) => {
+      const active = isActive(facts);
+      // A path that was never copied is reported by data-set.
+      const copied = valueIfKnown(facts.storage)?.manifest?.paths;
+      const paths = valueOrSkip(facts.paths).filter(
+        ({ path, state }) => state === 'attached' || (copied?.includes(path) ?? true),
+      );
+      const wrong = paths.filter(({ state }) => (state === 'attached') !== active);
+      if (wrong.length === 0) return ok(paths.map(({ path }) => path).join(', '));
+      if (active) {
+        const where = { attached: '', foreign: 'leads elsewhere', detached: "is this node's own" };
+        return problem(
+          wrong.map(({ path, state }) => `${path} ${where[state]}`).join(', '),
+          'the cluster repairs it by a restart of xcat-shareddata; find out what changed it: xcatconfig -c, or the upgrade of a package',
+        );
+      }
+      return problem(
+        `still lead to the shared directory: ${wrong.map(({ path }) => path).join(', ')}`,
+        'left by a crash: run no command of xCAT here before it is clean: systemctl restart xcatha-tidy',
+      );
+    },
+  ),
+  check('data-newer', 'no newer content is left outside the shared data', (facts) => {
+    settingsOrSkip(facts);
+    const newer = valueOrSkip(facts.paths).flatMap((path) => path.newer);
+    const uncollected = valueOrSkip(facts.paths).flatMap((path) => path.uncollected ?? []);
+    return mergeFindings(
+      ok('no directory NAME.xcatha-newer'),
+      newer.length > 0 &&
+        warning(
+          `${newer.join(', ')}: came into the place of a link to the shared data, and is not in it`,
+          'copy what is needed to the management node, then remove it here',
+        ),
+      uncollected.length > 0 &&
+        warning(
+          `written on this node during the set-up, and not in the shared data: ${uncollected.join(', ')}`,
+          `run xcatha-setup here while this node is active; to do without these files, delete ${listingsDirectory}`,
+        ),
+    );
+  }),
+  check('data-retired', 'every host has the current data of the retired shares', (facts) => {
+    const cib = valueIfKnown(facts.cluster)?.cib;
+    const outdated = Object.entries(cib ? outdatedPaths(cib) : {}).map(([node, shares]) =>
+      warning(`${node} still has its old content of ${listText(shares)}`, `run ${retireCommand({ shares })} there`),
+    );
+    return mergeFindings(ok('no host is waiting for any'), ...outdated);
+  }),
+  check('data-mounts', 'nothing has been left mounted below the paths', (facts) => {
+    settingsOrSkip(facts);
+    const mounts = valueOrSkip(facts.paths).flatMap((path) => path.mounts);
+    if (mounts.length === 0) return ok('no mounts below them');
+    return warning(
+      `mounted on this node only: ${mounts.join(', ')}`,
+      'a stop of the management node unmounts what is in the shared data; by hand: mount --make-rprivate PATH && umount --recursive PATH',
+    );
+  }),
+  check('data-covered', 'the shared data covers no mount of this node', (facts) => {
+    settingsOrSkip(facts);
+    const mounts = valueOrSkip(facts.coveredMounts);
+    if (mounts.length === 0) return ok('none is covered');
+    return warning(
+      `while this node is active, the shared data hides what it has mounted at ${listText(mounts)}`,
+      'copy the content into the shared data; then unmount it on both nodes, and remove it from /etc/fstab or disable its mount unit',
+    );
+  }),
+  check('data-holders', 'no process has to be ended to free the shared disk', (facts) => {
+    settingsOrSkip(facts);
+    const processes = valueOrSkip(facts.diskHolders);
+    if (processes.length === 0) return ok('no mount namespace holds it');
+    return warning(
+      holdersText(processes),
+      'end them first, or start them with slave mounts and without a bind of the shared data',
+    );
+  }),
+  check('data-attachable', 'nothing keeps the paths from being attached here', (facts) => {
+    settingsOrSkip(facts);
+    const paths = valueOrSkip(facts.paths);
+    const obstacles = paths.flatMap(({ obstacle }) => obstacle ?? []);
+    if (obstacles.length === 0) return ok(paths.map(({ path }) => path).join(', '));
+    return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
+  }),
+  check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (facts) => {
+    requireTables(facts);
+    return outsideFinding(valueOrSkip(facts.outside), settingsOrSkip(facts)) ?? ok('nothing leads elsewhere');
+  }),
+  check('data-missing', 'the files that images, tables and boot files name exist', (facts) => {
+    requireTables(facts);
+    const lines = missingLines(valueOrSkip(facts.missingFiles));
+    return mergeFindings(
+      lines.length === 0 ? ok('none is missing') : warning(lines.join('; '), missingAdvice),
+      ...valueOrSkip(facts.unfinishedImages).map(({ name, path }) =>
+        warning(
+          `nodes cannot boot the image ${name}, because packimage has not finished ${path}`,
+          `unless it is still running, repeat it: packimage ${shellWord(name)}`,
+        ),
+      ),
+    );
+  }),
+];
+
+/** What the first node's xCAT uses outside the standard paths. */
+export interface Unshared {
+  readonly outside: Fact<readonly OutsidePlace[]>;
+  readonly hostFiles: Fact<HostFiles>;
+  readonly hostCredentials: Fact<readonly string[]>;
+  readonly webFiles: Fact<readonly string[]>;
+  readonly mentions: Fact<HostMentions>;
+}
+
+/** For the set-up of the first node: reports the files that it does not share or does not correct. */
+export function unsharedFindings(unshared: Unshared, shared: SharedPlaces): Finding[] {
+  return [
+    ...xcatFileFindings(unshared, shared),
+    ...webFindings(unshared.webFiles, shared),
+    // The warning about unreadable tables covers this search.
+    ...('why' in unshared.outside ? [] : mentionFindings(unshared.mentions)),
+  ];
+}
+
+function webFindings(webFiles: Unshared['webFiles'], { shares }: SharedPlaces): Finding[] {
+  const stays = "the web server's configuration stays on this host";
+  if ('why' in webFiles)
+    return [warning(`${stays}, and cannot be listed: ${webFiles.why}`, 'copy your own files to the other node')];
+  const files = webFiles.known.filter((path) => !isBelow(path, shares));
+  if (files.length === 0) return [];
+  const remedy = 'copy them to the other node, and enable the same modules there';
+  return [warning(`${stays}, with these added or edited files: ${listText(files)}`, remedy)];
+}
+
+function mentionFindings(mentions: Unshared['mentions']): Finding[] {
+  const byHand = "search them for this host's address with grep -rlwF";
+  if ('why' in mentions) return [warning(`your scripts and templates were not searched: ${mentions.why}`, byHand)];
+  const { files, unsearched } = mentions.known;
+  return [
+    files.length > 0 &&
+      warning(
+        `these files name a single host, and are not corrected: ${sampleText(files, 20)}`,
+        'where they mean the management node, enter the virtual address, on the active node after the set-up',
+      ),
+    unsearched.length > 0 && warning(`there was no time to search all of ${sampleText(unsearched)}`, byHand),
+  ].flatMap((finding) => finding || []);
+}
+
+function xcatFileFindings({ outside, hostFiles, hostCredentials }: Unshared, shared: SharedPlaces): Finding[] {
+  const later = 'afterwards, run xcatha-setup check on the active node';
+  if ('why' in outside) {
+    const what = "directories that xCAT's tables name, such as site.tftpdir, are not shared by this run";
+    return [warning(`${what}: ${outside.why}`, later)];
+  }
+  const stays = (path: string) => !isBelow(path, shared.shares);
+  const places = withFiles(outside.known, valueIfKnown(hostFiles)?.named ?? []).filter(({ path }) => stays(path));
+  const synced = valueIfKnown(hostFiles)?.synced.filter(stays) ?? [];
+  const credentials = valueIfKnown(hostCredentials)?.filter(stays) ?? [];
+  return [
+    outsideFinding(places, shared),
+    synced.length > 0 &&
+      warning(
+        `these synclists and sources stay on this host, so after a move they are missing or differ: ${pathsText(synced)}`,
+        'keep a copy on the other node, or share their directory with --share',
+      ),
+    credentials.length > 0 &&
+      warning(
+        `the credentials of xCAT's other users stay on this host, so a move locks them out: ${listText(credentials)}`,
+        'create the accounts on the other node, and copy these directories there or share them with --share',
+      ),
+    'why' in hostFiles && warning(`other files that xCAT needs may stay on this host: ${hostFiles.why}`, later),
+    'why' in hostCredentials && warning(`other users' ~/.xcat may stay on this host: ${hostCredentials.why}`, later),
+  ].flatMap((finding) => finding || []);
+}
+
+/** A wildcard in a synclist can match thousands of files: of more than three in one directory, only the first is named. */
+function pathsText(paths: readonly string[]): string {
+  const byDirectory = groupedBy(paths, dirname);
+  return listText(
+    [...byDirectory.values()].flatMap((files) =>
+      files.length > 3 ? [`${files[0]} (and ${files.length - 1} more in that directory)`] : files,
+    ),
+  );
+}
+
+/** Warns about paths outside the shared data. It is only a reminder if all are on network storage or mounted by the cluster. */
+export function outsideFinding(
+  places: readonly OutsidePlace[],
+  settings: Omit<SharedPlaces, 'shares'>,
+): Finding | undefined {
+  if (places.length === 0) return undefined;
+  const local = places.filter(({ isRemote }) => !isRemote);
+  const described = ({ namedBy, path, found }: OutsidePlace) =>
+    `${namedBy} leads to ${path}${found === 'absent' ? ', which does not exist on this node' : ''}`;
+  const evidence = `not in the shared data: ${(local.length > 0 ? local : places).map(described).join('; ')}`;
+  if (local.length === 0) return ok(evidence, 'mount the same storage there on the other node');
+  const shareable = local.filter(
+    ({ path, found }) => found === 'data' && !sharePathProblem(path, { ...settings, shares: [] }),
+  );
+  const bySetup = `run xcatha-setup again on the active node, which shares ${listText(shareable.map(({ path }) => path))}`;
+  const byHand =
+    'move the content into /install and correct the setting or link, or share its directory with xcatha-setup --share';
+  if (shareable.length === 0) return warning(evidence, byHand);
+  return warning(evidence, shareable.length === local.length ? bySetup : `${bySetup}; for the others, ${byHand}`);
+}
+
+/** Whether this node belongs to the data set on the shared directory. */
+function setFinding(facts: Facts, { set }: Manifest): Finding {
+  const found = `${settingsOrSkip(facts).directory} holds data set ${set}`;
+  if (facts.localSet === set) return ok(set);
+  if (facts.localSet !== undefined) {
+    return problem(
+      `${found}, this node was set up for ${facts.localSet}`,
+      'mount the right storage; if the data was replaced on purpose, run xcatha-setup remove here, then the set-up',
+    );
+  }
+  if (!valueIfKnown(facts.cluster)?.situation.resources.length)
+    return warning(`${found}, this node belongs to none`, 'run xcatha-setup here');
+  return problem(
+    `${found}, this node belongs to none, and the group may run on it`,
+    'run xcatha-setup here: its disk may have been replaced',
+  );
+}
+
+/** Whether the data set has the group's database engine and all paths that the group attaches. */
+function contentFinding(facts: Facts, manifest: Manifest): Finding {
+  const { attachments, database } = settingsOrSkip(facts);
+  if (manifest.database !== database) {
+    return problem(`it is a ${manifest.database} set, the group says ${database}`, 'correct the parameter database');
+  }
+  const missing = attachments.filter(({ path }) => !manifest.paths.includes(path)).map(({ path }) => path);
+  if (missing.length === 0) return ok(manifest.paths.join(', '));
+  return problem(
+    `not in the set: ${missing.join(', ')}`,
+    `run xcatha-setup on the active node again, with --share ${missing.join(' --share ')}; or correct the parameter links or shares`,
+  );
+}

@@ -1,0 +1,97 @@
+import { locationsText } from '../../database/outside-files';
+import { mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { sameIp } from '../../host/network/ip-address';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { type Check, check, registeredCluster, requireActive, requireFinished, settingsOrSkip } from '../questions';
+import { startObstacle } from './takeover-obstacles';
+
+const dayMs = 24 * 3600_000;
+/** A weekly backup is not overdue yet. */
+const overdueDays = 8;
+
+/** xCAT's database. */
+export const databaseChecks: readonly Check[] = [
+  check('database-cfgloc', 'cfgloc names the database that the group runs, at the virtual address', (facts) => {
+    const { database, ip } = settingsOrSkip(facts);
+    const { engine, word, host, flaw } = valueOrSkip(facts.cfgloc);
+    if (flaw !== undefined) return problem(flaw, 'xcat-db refuses to start until that is corrected');
+    if (engine !== database) requireFinished(facts);
+    const wrongEngine = problem(
+      `/etc/xcat/cfgloc says ${word}, the group ${database}`,
+      'xcat-db refuses to start: correct the one that is wrong',
+    );
+    const wrongHost = problem(
+      `/etc/xcat/cfgloc names the host ${host}, not ${ip}`,
+      'after a move xCAT would look for it on the other node',
+    );
+    return mergeFindings(
+      engine === database ? ok(word) : wrongEngine,
+      host === undefined || sameIp(host, ip) ? ok(host ?? '') : wrongHost,
+    );
+  }),
+  check('database-answers', "xCAT's tables can be read from this node", (facts) => {
+    const { database } = settingsOrSkip(facts);
+    if (facts.role !== 'active') {
+      if (database === 'sqlite') throw new NotApplicable('SQLite is read on the management node alone');
+      if (registeredCluster(facts).situation.activeNode === undefined)
+        throw new NotApplicable('there is no management node now');
+    }
+    const { problem: why, id } = valueOrSkip(facts.databaseAnswer);
+    if (why === undefined)
+      return ok(facts.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
+    const remedy = startObstacle(id, why)?.remedy;
+    if (remedy) return problem(why, remedy);
+    const advice = 'docs/exit-reasons.md, xcat-db; the server must listen at the virtual address and accept both nodes';
+    return (facts.role === 'active' ? problem : warning)(why, advice);
+  }),
+  check('database-clients', 'all nodes and service nodes have access to the database', (facts) => {
+    if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
+    requireActive(facts);
+    const out = valueOrSkip(facts.withoutAccess);
+    if (out.length === 0) return ok('all of them have');
+    const advice = 'run xcatha-setup here again: it gives them access';
+    const found = out.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
+    const canMove = out.every(({ kind }) => kind === 'service');
+    return (canMove ? warning : problem)(`no access: ${found}`, advice);
+  }),
+  check('database-durable', 'committed transactions survive a power cut', (facts) => {
+    if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');
+    const { problem: why, risks } = valueOrSkip(facts.databaseAnswer);
+    if (why !== undefined) throw new NotApplicable('it does not answer, see database-answers');
+    if (risks.length === 0) return ok('no setting that risks data');
+    const advice = 'what was written last is lost with the power: set it back to the default of the server';
+    return warning(risks.slice(0, 3).join(', '), advice);
+  }),
+  check('database-files', 'all files of the database move with the management node', (facts) => {
+    const outside = valueOrSkip(facts.databaseFilesOutside);
+    if (outside.length === 0) return ok('none is outside the shared data');
+    return problem(
+      `not in the shared data: ${locationsText(outside)}`,
+      'the other node does not have them: stop the database, move them into its data directory, and remove the setting or link',
+    );
+  }),
+  check('database-version', 'the version of the database server fits the data', (facts) => {
+    if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
+    const why = valueOrSkip(facts.databaseMisfit);
+    const version = valueIfKnown(facts.versions)?.databaseVersion;
+    return why === undefined
+      ? ok(version === undefined ? 'its version fits' : `version ${version}`)
+      : problem(why, 'install the same version on both nodes');
+  }),
+  check('database-dump', 'the management node is backed up on a schedule', (facts) => {
+    if (facts.role === 'plain') throw new NotApplicable('this node is not set up');
+    const files = valueOrSkip(facts.dumps);
+    if (files.length === 0) {
+      return warning(
+        "no cron file or timer of this node calls xcatha-setup backup, or dumpxCATdb with xCAT's commands in PATH",
+        'shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: 0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null',
+      );
+    }
+    const last = valueIfKnown(facts.lastBackup);
+    if (!last) return ok(files.join(', '));
+    const evidence = `${files.join(', ')}; the last backup is ${last.path} on ${last.node}`;
+    const days = Math.floor((facts.now.getTime() - Date.parse(last.created)) / dayMs);
+    if (days < overdueDays) return ok(evidence);
+    return warning(`${evidence}, ${days} days old`, 'run xcatha-setup backup on the active node to see why it fails');
+  }),
+];

@@ -1,0 +1,111 @@
+import { type Finding, isProblem, problem, warning } from '../../findings/finding';
+import {
+  type CrmHandler,
+  callsFenceHandler,
+  type DrbdConfiguration,
+  fenceHandlers,
+} from '../../host/storage/drbd-configuration';
+import { type Cib, fencingState, findResource, nodeStates } from '../../pacemaker/cib';
+import type { Cluster } from '../facts/cluster';
+import type { Replication } from '../facts/replication';
+import { drbdPackages } from './drbd-packages';
+import { operationTimeoutMs } from './registration';
+import { drbdGuide } from './replication';
+import { ignoresQuorum } from './survival';
+
+// DRBD's fence-peer handler. When a node is lost, DRBD promotes the other copy only if the handler succeeds there. The scheduler knows
+// nothing of that, and a planned move does not call the handler.
+
+type Site = Pick<Cluster, 'cib' | 'node' | 'replications'>;
+
+/** Why DRBD would not be promoted on `node` after the loss of its peer. The resource and the packages are taken to be the same there. */
+export function promotionObstacles(site: Site, node: string): Finding[] {
+  return site.replications.flatMap((replication): Finding[] => {
+    const { resource, configuration } = replication;
+    if (!('known' in configuration)) {
+      const evidence = `the configuration of DRBD ${resource} cannot be read: ${configuration.why}`;
+      return [{ severity: 'unknown', evidence, remedy: `drbdadm dump ${resource} should show it` }];
+    }
+    if (!callsFenceHandler(configuration.known.options)) return [];
+    return handlerFindings(site, replication, configuration.known, node).filter(isProblem);
+  });
+}
+
+/** What makes the handler fail or wait on `node`. */
+export function handlerFindings(
+  site: Site,
+  replication: Replication,
+  configuration: DrbdConfiguration,
+  node = site.node,
+): Finding[] {
+  const { cib } = site;
+  const { resource, clone } = replication;
+  const { options, crmHandler: handler, version } = configuration;
+  const [command] = options['fence-peer'] ?? [];
+  const isNine = version?.startsWith('9') ?? false;
+  const quorum = isNine && ignoresQuorum(cib) ? ', which needs two_node or a quorum device' : '';
+  const fitting = forVersion(version, (major) => `"${fenceHandlers(major)[0]}"`);
+  const setHandler = `set the handler fence-peer ${fitting} on both nodes${quorum}`;
+  if (command === undefined)
+    return [problem(`${resource} has no fence-peer handler`, clone ? setHandler : addClone(resource))];
+  const findings = node === site.node ? hostFindings(node, command, configuration) : [];
+  if (!handler) return findings;
+  if (version !== undefined && handler.program.includes('crm-fence-peer.9') !== isNine)
+    findings.push(problem(`the fence-peer handler of ${resource} is not for DRBD ${version}`, setHandler));
+  if (handler.target === undefined ? !clone : !findResource(cib, handler.target)) {
+    const lack = handler.target === undefined ? `no clone manages ${resource}` : `there is no ${handler.target}`;
+    const advice = clone ? `give it --master-id ${clone.id}` : addClone(resource);
+    findings.push(problem(`DRBD's fence-peer handler fails, because ${lack}, so DRBD would not be promoted`, advice));
+  }
+  const waiting = waitFinding(cib, handler, clone && operationTimeoutMs(cib, clone.primitive, 'promote'));
+  return waiting ? [...findings, waiting] : findings;
+}
+
+/** Words an advice for the module's major version, or for both where the kernel has no module. */
+export function forVersion(version: string | undefined, words: (major: number) => string): string {
+  return version === undefined ? `${words(9)} (for DRBD 8.4, ${words(8)})` : words(Number.parseInt(version, 10));
+}
+
+/** The advice for a resource that relies on auto-promote. LINBIT's handler alone would stop its failover. */
+export function addClone(resource: string): string {
+  return `first put ${resource} under a promotable clone of ocf:linbit:drbd, which the handler needs: see "A DRBD of your own" in ${drbdGuide}`;
+}
+
+function hostFindings(node: string, command: string, configuration: DrbdConfiguration): Finding[] {
+  const { missingHandlers, crmHandler: handler, hostname } = configuration;
+  // Without the unfence handler, a takeover still works.
+  const findings = missingHandlers.map((program) =>
+    (command.startsWith(program) ? problem : warning)(
+      `the handler ${program} is not on ${node}`,
+      'install it, or correct its path',
+    ),
+  );
+  if (handler && !handler.usesAttribute && hostname.toLowerCase() !== node.toLowerCase()) {
+    findings.push(
+      problem(
+        `the host name is ${hostname} and the node name ${node}, so DRBD's fencing would ban this node too`,
+        'give the node the same name in corosync.conf as uname -n prints',
+      ),
+    );
+  }
+  return findings;
+}
+
+/** The time that a promotion needs besides the handler's wait. */
+const promotionMs = 10_000;
+
+/** A handler that cannot read the node states never sees the other node fenced, and waits for its whole timeout. */
+export function waitFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
+  const { program, readsTimeStamps, waitSeconds } = handler;
+  const hasTimeStamps = nodeStates(cib).some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
+  if (readsTimeStamps || !hasTimeStamps || !fencingState(cib).enabled) return undefined;
+  const evidence = `${program} cannot read this Pacemaker's node states, and waits ${waitSeconds} s whenever a node is lost`;
+  // 9.28 has the corrected handler, but until 9.30 a shutdown can take DRBD down before Pacemaker has stopped.
+  const upgrade = `install ${drbdPackages().utilities} 9.31 or later on both nodes`;
+  if (promoteTimeoutMs === undefined || promoteTimeoutMs >= waitSeconds * 1000 + promotionMs)
+    return warning(`${evidence}, which delays a takeover or suspends writes`, upgrade);
+  return problem(
+    `${evidence}, but the promotion times out after ${promoteTimeoutMs / 1000} s`,
+    `${upgrade}, or raise the timeout of promote to ${2 * waitSeconds}s`,
+  );
+}

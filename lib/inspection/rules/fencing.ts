@@ -1,0 +1,288 @@
+import { arbiterTimingCorrections, canHarm, skippedPowerOn, withNewArbiter } from '../../cluster/configuration/arbiter';
+import { pingId } from '../../cluster/configuration/model';
+import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
+import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/plan';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { joinRemedies, type Remedy, remedy } from '../../findings/remedy';
+import { canonicalIp } from '../../host/network/ip-address';
+import { type Cib, fencingState, findResource, valuesOf } from '../../pacemaker/cib';
+import { hasQuorumDevice } from '../../pacemaker/corosync';
+import {
+  arbiterId,
+  type Device,
+  hostsOf,
+  isArbiterId,
+  isBmc,
+  isSbd,
+  mayFence,
+  powerOnAttribute,
+  watchdogId,
+} from '../../pacemaker/fencing/devices';
+import { eventTimeText } from '../../pacemaker/fencing/history';
+import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/fencing/timing';
+import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
+import { NotApplicable, valueIfKnown } from '../fact';
+import { virtualAddressesOf } from '../facts/settings';
+import { type Check, check, clusterOrSkip, type Facts, obstaclesFor } from '../questions';
+import { failedDeviceFinding, leftOffFindings } from './failed-devices';
+import { startupFinding } from './takeover-obstacles';
+
+const risk = 'a node that is cut off may still write to the shared data';
+
+/** Fencing: the only guarantee that two nodes never write the same data. */
+export const fencingChecks: readonly Check[] = [
+  check('fencing-enabled', 'fencing is turned on', (facts) => {
+    const { cib } = clusterOrSkip(facts);
+    const { enabled, offBy } = fencingState(cib);
+    if (!enabled) return problem(`${offBy}=false`, remedy`${risk}: ${{ setProperty: { name: offBy, value: 'true' } }}`);
+    return startupFinding(cib) ?? ok(`${offBy} is not false`);
+  }),
+  check('fencing-devices', 'each node has a fencing device', (facts) => {
+    const { clusterNodes } = clusterOrSkip(facts);
+    const fencing = fencingOrSkip(facts);
+    const devices = actingDevices(fencing).map(({ id }) => id);
+    const gaps = clusterNodes.flatMap((node) => fencingGap(fencing, node, facts.corosync ?? '') ?? []);
+    if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
+      return problem(
+        'the cluster has no fencing device',
+        remedy`${risk}: configure one for each node (${{ createDevice: 'any' }})`,
+      );
+    }
+    return mergeFindings(
+      ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
+      powerLossNote(fencing, clusterNodes),
+      ...gaps.map((gap) =>
+        problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
+      ),
+      ...(gaps.length > 0 ? [] : obstaclesFor('fencing-devices', facts)),
+    );
+  }),
+  check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (facts) => {
+    const fencing = fencingOrSkip(facts);
+    const nodes = clusterOrSkip(facts).clusterNodes.filter((node) => levelsFor(fencing, node).some(isArbitrated));
+    if (nodes.length === 0) throw new NotApplicable(`no fencing level has ${arbiterId}`);
+    const unused = nodes.flatMap((node) =>
+      unusedDevices(fencing, node).map((device) =>
+        warning(
+          `${device.id} is in no fencing level of ${node}`,
+          `Pacemaker never uses it: ${levelAdvice(fencing, node, device)}`,
+        ),
+      ),
+    );
+    const skipped = nodes.flatMap((node) =>
+      spentArbiters(fencing, node).map(({ level, arbiter }) =>
+        warning(
+          `level ${level.index} of ${node} is never tried, since ${arbiter} has run in an earlier level`,
+          'Pacemaker runs a device once in each fencing: run xcatha-setup again, which gives each level its own arbiter',
+        ),
+      ),
+    );
+    return mergeFindings(
+      ok(listText(nodes.map((node) => orderText(fencing, node)))),
+      ...skipped,
+      ...unused,
+      ...arbitratedDevices(fencing).map((device) => parameterFinding(fencing, device)),
+    );
+  }),
+  check('fencing-placement', 'no fencing device runs on the only node that it fences', (facts) => {
+    const devices = actingDevices(fencingOrSkip(facts));
+    if (devices.length === 0) throw new NotApplicable('there is no fencing device');
+    // A node needs a device that provides unfencing to unfence itself.
+    const own = devices
+      .filter(({ traits }) => !traits.needsUnfencing)
+      .flatMap((device) => {
+        const [host, ...more] = hostsOf(device) ?? [];
+        const mayRunThere = host !== undefined && more.length === 0 && !device.bannedFrom.includes(host);
+        return mayRunThere ? [{ resource: device.id, node: host }] : [];
+      });
+    if (own.length === 0) return ok('each is kept off the node that it fences');
+    const bans = own.map((ban) => ({ ban }));
+    return warning(
+      `may run on the node that it fences: ${listText(own.map(({ resource }) => resource))}`,
+      remedy`ban it there, so that the other node monitors it: ${joinRemedies(bans, ' and ')}`,
+    );
+  }),
+  check('fencing-tie', 'an isolated node does not fence the healthy one', (facts) => {
+    const cluster = clusterOrSkip(facts);
+    const fencing = fencingOrSkip(facts);
+    if (actingDevices(fencing).length === 0 || !fencingState(cluster.cib).enabled)
+      throw new NotApplicable('there is no fencing');
+    if (cluster.clusterNodes.length !== 2) throw new NotApplicable('quorum decides who may fence');
+    if (hasQuorumDevice(facts.corosync ?? '')) return ok('a quorum device decides');
+    // A delay only decides who fences first: with priority-fencing-delay, a management node that has lost its network fences the healthy
+    // node.
+    if (cluster.clusterNodes.every((node) => isGuarded(fencing, node)))
+      return staleAddressFinding(fencing, facts) ?? headStartFinding(fencing);
+    const commands = arbiterCommands(fencing, cluster.clusterNodes, {
+      ip: facts.settings?.ip ?? 'ADDRESS',
+      ...pingParameter(cluster.cib),
+    });
+    return warning(
+      'when the two nodes lose each other, each may fence the other at once',
+      remedy`an active node that has lost its network may fence the healthy node: ${joinRemedies(commands, ', then ')}`,
+    );
+  }),
+  check('fencing-failures', 'no fencing device and no fencing action has failed', (facts) => {
+    const cluster = clusterOrSkip(facts);
+    const { cib, situation } = cluster;
+    const watched = fencingState(cib).enabled ? readFencing(cib).devices.filter(({ isEnabled }) => isEnabled) : [];
+    const failed = watched.flatMap((device) =>
+      situation.failures
+        .filter(({ resource }) => resource === device.id)
+        .map((one) => failedDeviceFinding(cluster, device, one)),
+    );
+    // Only the latest event for each node counts, so a failure followed by a success is ignored.
+    const latest = situation.fencing.filter(
+      (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
+    );
+    const bad = latest.filter(({ status }) => status !== 'success');
+    const forget =
+      'check the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: stonith_admin --cleanup --history NODE';
+    return mergeFindings(
+      ok(latest.map((event) => `${event.target}: ${event.action} ${eventTimeText(event)}`).join('; ') || 'none'),
+      ...failed,
+      ...leftOffFindings(cluster),
+      ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget)),
+    );
+  }),
+];
+
+function fencingOrSkip(facts: Facts): Fencing {
+  return readFencing(clusterOrSkip(facts).cib, valueIfKnown(facts.fenceTraits));
+}
+
+/** The enabled devices that another node operates. */
+function actingDevices({ devices }: Fencing): Device[] {
+  return devices.filter(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter' && kind !== 'watchdog');
+}
+
+/** What is wrong with the settings of a device behind the arbiter. */
+function parameterFinding(fencing: Fencing, device: Device): Finding | undefined {
+  const { id, params, defersPowerOn } = device;
+  const missing = pairsText(missingParameters(fencing, device));
+  if (missing)
+    return warning(`${id} lacks ${missing}`, 'it is asked for "off" instead of "reboot": run xcatha-setup again');
+  if (params.pcmk_on_action !== skippedPowerOn.pcmk_on_action || defersPowerOn || params.pcmk_reboot_action === 'off')
+    return undefined;
+  const removal = { command: `crm_resource --resource ${id} --delete-parameter pcmk_on_action` };
+  return warning(
+    `${id} has ${pairsText(skippedPowerOn)} without ${powerOnAttribute}=true, so a fenced node stays off`,
+    remedy`set pcmk_reboot_action=off if you intend that, or let Pacemaker power it on: ${removal}`,
+  );
+}
+
+/** A note, not a warning: many sites accept that a power loss needs an administrator. */
+function powerLossNote(fencing: Fencing, nodes: readonly string[]): Finding | undefined {
+  const exposed = nodes.filter((node) => needsItsBmc(fencing, node));
+  if (exposed.length === 0) return undefined;
+  return ok(
+    `only a BMC fences ${listText(exposed)}, so nothing fails over when a host loses power together with its BMC`,
+    'to cover that, add a PDU (xcatha-setup --fence all=AGENT:…) or an SBD disk (xcatha-setup --sbd)',
+  );
+}
+
+/** Whether every way to fence a node that has no power includes its BMC. */
+function needsItsBmc(fencing: Fencing, node: string): boolean {
+  const usable = fencing.devices.filter(
+    (device) => device.isEnabled && mayFence(device, node) && device.kind !== 'arbiter' && device.kind !== 'kdump',
+  );
+  const levels = levelsFor(fencing, node).map(({ devices }) => usable.filter(({ id }) => devices.includes(id)));
+  const ways = levels.length > 0 ? levels.filter((way) => way.length > 0) : usable.map((device) => [device]);
+  return ways.length > 0 && ways.every((way) => way.some(isBmc));
+}
+
+/** Whether every fencing level that can harm a node has an arbiter. */
+function isGuarded(fencing: Fencing, node: string): boolean {
+  const levels = levelsFor(fencing, node);
+  return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !canHarm(fencing, level));
+}
+
+/** An arbiter recognises the active node by a virtual address. Up to release 0.3.0, --change-address left it the former one. */
+function staleAddressFinding({ devices }: Fencing, { settings }: Facts): Finding | undefined {
+  if (!settings) return undefined;
+  const virtual = virtualAddressesOf(settings).map(({ ip }) => canonicalIp(ip));
+  const stale = devices.filter(
+    ({ kind, params: { ip } }) => kind === 'arbiter' && ip && !virtual.includes(canonicalIp(ip)),
+  );
+  if (stale.length === 0) return undefined;
+  const commands = stale.map(
+    ({ id }) => `crm_resource --resource ${id} --set-parameter ip --parameter-value ${settings.ip}`,
+  );
+  return problem(
+    `${listText(stale.map(({ id, params }) => `${id} has ip=${params.ip}`))}, but the virtual address is ${settings.ip}`,
+    `when the two nodes lose each other, both fence at once: ${commands.join(' and ')}`,
+  );
+}
+
+function headStartFinding(fencing: Fencing): Finding {
+  const arbiters = fencing.devices.filter(({ id }) => isArbiterId(id));
+  const missing = Object.fromEntries(
+    arbiters.flatMap((arbiter) => Object.entries(arbiterTimingCorrections(fencing, arbiter))),
+  );
+  const advice = `run xcatha-setup again, which sets ${pairsText(missing)} on ${arbiterId}`;
+  if (missing.tie_delay !== undefined) {
+    const delay = secondsText(longestDelayMs(fencing));
+    const evidence = `fencing is delayed by up to ${delay}, which uses up the management node's head start (tie_delay)`;
+    return warning(evidence, `the passive node may fence the management node: remove the delay, or ${advice}`);
+  }
+  if (missing.pcmk_off_timeout !== undefined) {
+    return warning(
+      `${arbiterId} times out before its tie_delay is over`,
+      `a node that has to wait can never fence: ${advice}`,
+    );
+  }
+  return ok(`${fencing.devices.find(({ kind }) => kind === 'arbiter')?.id} is asked first`);
+}
+
+/** The commands that put the arbiter in front of the site's devices and preserve their behaviour. */
+function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device['params']): Remedy[] {
+  const wanted = withNewArbiter(fencing, nodes);
+  const added = wanted.devices.filter(({ id }) => !deviceOf(fencing, id));
+  const creations = added.map(({ id, params }) => ({
+    createDevice: { id, agent: 'fence_xcatha', parameters: pairsText({ ...own, ...params }) },
+  }));
+  const settings = wanted.devices.flatMap(({ id, params }) => {
+    const present = deviceOf(fencing, id)?.params ?? params;
+    const changed = Object.entries(params).filter(([name, value]) => present[name] !== value);
+    return changed.map(
+      ([name, value]) => `crm_resource --resource ${id} --set-parameter ${name} --parameter-value ${value}`,
+    );
+  });
+  const topology = nodes.map((node) => orderText(wanted, node)).join(' ');
+  const place =
+    fencing.levels.length > 0
+      ? `put ${arbiterId} in front of the devices of each fencing level (${topology})`
+      : { setLevels: nodes.map((node) => ({ node, levels: levelsFor(wanted, node).map(({ devices }) => devices) })) };
+  return [...creations, ...settings, place, ...added.map(({ id }) => ({ enableDevice: id }))];
+}
+
+/** The set-up adds SBD and the watchdog. Whether another device is enough on its own, only the administrator knows. */
+function levelAdvice(fencing: Fencing, node: string, device: Device): string {
+  const repair = 'run xcatha-setup again';
+  if (isSbd(device) || device.kind === 'watchdog') return repair;
+  const levels = levelsFor(fencing, node);
+  const last = levels.at(-1);
+  if (device.kind === 'kdump' || last?.by !== 'target' || last.devices.includes(watchdogId)) {
+    return `give it a level, after kdump and before the watchdog, then ${repair}`;
+  }
+  const level = `<fencing-level id="${device.id}-for-${node}" target="${node}" index="${last.index + 1}" devices="${arbiterId},${device.id}"/>`;
+  return `if it can fence ${node} on its own: cibadmin --create --scope fencing-topology --xml-text '${level}', then ${repair}`;
+}
+
+/** The addresses of --ping, as the arbiter takes them. */
+function pingParameter(cib: Cib): Device['params'] {
+  const resource = findResource(cib, pingId);
+  const addresses = resource && valuesOf(resource, 'instance_attributes').host_list;
+  return addresses ? { ping: addresses.trim().split(/\s+/).join(',') } : {};
+}
+
+/** A node's levels as crmsh writes them. */
+function orderText(fencing: Fencing, node: string): string {
+  return [`${node}:`, ...levelsFor(fencing, node).map(({ devices }) => devices.join(','))].join(' ');
+}
+
+function pairsText(values: Readonly<Record<string, string>>): string {
+  return Object.entries(values)
+    .map((pair) => pair.join('='))
+    .join(' ');
+}

@@ -1,0 +1,182 @@
+import { groupId, locationPrefix } from '../../cluster/configuration/model';
+import {
+  groupResources,
+  network,
+  resourceDefinitions,
+  services,
+  shareddata,
+} from '../../cluster/configuration/resources';
+import { bans, movesInEffect, registeredParameters } from '../../cluster/state/group';
+import { filesystemsOf } from '../../cluster/state/storage';
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { joinRemedies, remedy } from '../../findings/remedy';
+import { wordsOf } from '../../ocf/parameters';
+import { type Cib, childrenOf, findConstraint, findResource } from '../../pacemaker/cib';
+import type { ServiceName } from '../../services/catalogue';
+import { requestedServices } from '../../services/selection';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import {
+  type Check,
+  check,
+  clusterOrSkip,
+  type Facts,
+  isCopiedBack,
+  obstaclesFor,
+  registeredCluster,
+  settingsOrSkip,
+  storageOrSkip,
+} from '../questions';
+import { deviceCheck } from './device';
+import { singleNodeWarning } from './nodes';
+import { missingConstraints, operationProblems, orderOf } from './registration';
+import { lastNodeFinding } from './unfinished-data';
+
+const resourceNames = resourceDefinitions.map(({ name }) => name);
+
+/** The group as it is configured. */
+export const groupChecks: readonly Check[] = [
+  check('group-registered', 'the group is registered', (facts) => {
+    const { cib } = clusterOrSkip(facts);
+    if (registeredParameters(cib)) return ok(`${groupId}: ${membersOf(cib).join(', ')}`);
+    if (facts.localSet === undefined) throw new NotApplicable('this node is not set up');
+    if (valueOrSkip(facts.removing)) throw new NotApplicable('a removal has begun on this node');
+    if (isCopiedBack(facts)) throw new NotApplicable('a removal has copied the data back to another node');
+    return problem(
+      `this node is set up, and the cluster has no group ${groupId}`,
+      'run xcatha-setup, which registers it, unless a removal has begun on another node',
+    );
+  }),
+  check('group-order', 'the members of the group are in the right order', (facts) => {
+    const expected = groupResources.map(({ name }) => name);
+    const own = membersOf(registeredCluster(facts).cib).filter((id) => resourceNames.includes(id));
+    if (own.join() === expected.join()) return ok(own.join(', '));
+    const evidence = `${own.join(', ') || 'none of them'}, expected ${expected.join(', ')}`;
+    return problem(evidence, remedy`each depends on those before it: ${{ edit: groupId }}`);
+  }),
+  check('group-network', 'DNS and DHCP are a separate resource, colocated with the data', (facts) => {
+    const { cib } = registeredCluster(facts);
+    const again = 'run xcatha-setup again, on any node: it fixes this without an outage';
+    if (!findResource(cib, network.name)) {
+      const evidence = `${services.name} runs them, as xcatha registered it before`;
+      return warning(evidence, `they wait for the database and xcatd, and are restarted with them: ${again}`);
+    }
+    const missing = missingConstraints(cib, network.name, shareddata.name);
+    if (missing.length > 0) {
+      return problem(
+        `${missing.join(' and ')} of ${network.name} and ${shareddata.name}`,
+        `it may run where the data is not: ${again}`,
+      );
+    }
+    const shared = servicesOfBoth(cib);
+    if (shared.length === 0) return ok(`${network.name}, after and with ${shareddata.name}`);
+    const { except = '' } = services.preset;
+    return problem(
+      `${services.name} and ${network.name} both run ${listText(shared)}`,
+      remedy`stopping one makes the other fail: ${{ setParameter: { resource: services.name, name: 'except', value: except } }}`,
+    );
+  }),
+  check('group-parameters', 'the resources agree on the database', (facts) => {
+    const given = registeredParameters(registeredCluster(facts).cib) ?? {};
+    const engines = groupResources.slice(1).map(({ name }) => [name, given[name]?.database ?? 'sqlite']);
+    const said = engines.map((pair) => pair.join(' '));
+    if (new Set(engines.map(([, engine]) => engine)).size === 1) return ok(said.join(', '));
+    return problem(`database is: ${said.join(', ')}`, {
+      setParameter: { resource: 'RESOURCE', name: 'database', value: 'ENGINE' },
+    });
+  }),
+  check('group-timeouts', 'timeouts and monitors are as the agents recommend', (facts) => {
+    const problems = operationProblems(registeredCluster(facts).cib);
+    if (!problems[0]) return ok('timeouts and monitors as advised');
+    return warning(
+      problems.map(({ resource, fault }) => `${resource} ${fault}`).join('; '),
+      remedy`an action that times out has failed, and a failed stop fences the node: ${{ edit: problems[0].resource }}`,
+    );
+  }),
+  check('group-storage', 'the group follows the resource that mounts its directory', (facts) => {
+    const { cib } = registeredCluster(facts);
+    const { directory } = settingsOrSkip(facts);
+    const told = valueIfKnown(facts.storage)
+      ?.records.find((record) => record.after !== undefined)
+      ?.after?.replace(/:promoted$/, '');
+    const mounted = filesystemsOf(cib, directory);
+    if (told === undefined && mounted.length === 0) throw new NotApplicable('the cluster does not mount the directory');
+    if (mounted.some((ids) => ids.includes(groupId))) return ok('the resource is in the group');
+    const missing = missingConstraints(cib, groupId);
+    if (missing.length === 0) return ok(`after and with ${orderOf(cib, groupId)?.attributes.first}`);
+    return problem(
+      `${missing.join(' and ')} of ${groupId} and ${told ?? mounted[0]?.[0]}`,
+      `the group may start where the data is not: run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`,
+    );
+  }),
+  deviceCheck,
+  check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (facts) => {
+    const { cib, clusterNodes } = registeredCluster(facts);
+    const obstacles = obstaclesFor('group-nodes', facts);
+    if (obstacles.length > 0) return mergeFindings(...obstacles);
+    const { joined, banned, left } = bansOf(facts);
+    const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
+    const strange = allowed.filter((node) => !joined.includes(node));
+    return mergeFindings(
+      left.length < 2 && strange.length + banned.length === 0 ? singleNodeWarning(left) : ok(listText(left)),
+      strange.length > 0 &&
+        problem(
+          `may run on ${listText(strange)}, where xcatha-setup has not run`,
+          'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
+        ),
+      banned.length > 0 && bannedNodesFinding(facts),
+    );
+  }),
+  check('group-constraints', 'no cli-ban or cli-prefer is left over', (facts) => {
+    const left = movesInEffect(registeredCluster(facts).cib);
+    if (left.length === 0) return ok('no such constraint');
+    const ids = left.map(({ id }) => id).join(', ');
+    const effect = left.some(({ way }) => way === 'to')
+      ? 'moves back to that node as soon as it can, a second outage after each failure there'
+      : 'cannot fail over to that node';
+    const clear = joinRemedies(
+      [...new Set(left.map(({ resource }) => resource))].map((id) => ({ clear: id })),
+      ', ',
+    );
+    const advice = remedy`left by a move; until it is cleared the management node ${effect}: ${clear}`;
+    return warning(ids, advice);
+  }),
+];
+
+/** The nodes that are set up, the constraints that keep the group off one of them, and those that are left. */
+function bansOf(facts: Facts) {
+  const { cib, clusterNodes } = registeredCluster(facts);
+  const joined = storageOrSkip(facts).records.map(({ node }) => node);
+  const banned = bans(cib).filter(({ node }) => joined.includes(node));
+  const left = clusterNodes.filter((node) => joined.includes(node) && !banned.some((ban) => ban.node === node));
+  return { joined, banned, left };
+}
+
+export function bannedNodesFinding(facts: Facts): Finding {
+  const { banned, left } = bansOf(facts);
+  if (banned.length === 0) return ok('no such constraint');
+  const waiting = lastNodeFinding(registeredCluster(facts), facts);
+  if (waiting) return waiting;
+  const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
+  const remove = remedy`unless it is intended, ${{ deleteConstraint: banned.map(({ id }) => id).join(' ') }}`;
+  const repair = own.length > 0 ? `run xcatha-setup on ${listText(own)} again` : remove;
+  return (left.length > 1 ? warning : problem)(
+    `kept off: ${banned.map(({ id, node }) => `${node} by ${id}`).join(', ')}`,
+    remedy`the management node cannot fail over there: ${repair}`,
+  );
+}
+
+/** The services that both resources of the agent xcat-services are told to run. */
+function servicesOfBoth(cib: Cib): ServiceName[] {
+  const given = registeredParameters(cib) ?? {};
+  const [own = [], others = []] = [services, network].map(({ name }) => {
+    const { services: asked, except } = given[name] ?? {};
+    return requestedServices({ services: wordsOf(asked), except: wordsOf(except) }).names;
+  });
+  return own.filter((name) => others.includes(name));
+}
+
+/** The ids of the group's members, in their order. */
+function membersOf(cib: Cib): string[] {
+  const group = findResource(cib, groupId);
+  return group ? childrenOf(group, 'primitive').map(({ attributes }) => attributes.id ?? '') : [];
+}

@@ -1,0 +1,145 @@
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type SelinuxState, selinuxConfig } from '../../host/selinux';
+import { bytesText } from '../../host/storage/directory';
+import { packageName } from '../../xcat/distribution';
+import { NotApplicable, valueOrSkip } from '../fact';
+import { databaseTool, requiredTools, type Tool, usefulTools } from '../facts/tools';
+import { type Check, check, type Facts, settingsOrSkip } from '../questions';
+
+/** systemd refuses to reload with less space free in /run (RELOAD_DISK_SPACE_MIN), and every start needs a reload. */
+const runBytes = 16 * 1024 * 1024;
+const lowBytes = 64 * 1024 * 1024;
+const lowInodes = 500;
+
+/** Runs of xcatha-setup on this node. */
+export type OwnRuns = Pick<Facts, 'atWork' | 'unfinished' | 'removing'>;
+
+/** Reports a run of xcatha-setup that is in progress on this node, or was interrupted. Throws if that cannot be determined. */
+export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Finding | undefined {
+  if (atWork !== undefined) {
+    return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then check again');
+  }
+  if (valueOrSkip(removing)) {
+    return problem('a removal on this node was interrupted', 'run xcatha-setup remove again');
+  }
+  if (!valueOrSkip(unfinished)) return undefined;
+  const advice = 'run it again to continue, or undo it: xcatha-setup rollback';
+  return problem('a run of xcatha-setup on this node was interrupted', advice);
+}
+
+/** What every node of the cluster needs. */
+export const hostChecks: readonly Check[] = [
+  check(
+    'setup-finished',
+    'the last run of xcatha-setup has finished',
+    (facts) =>
+      unfinishedRun(facts) ??
+      ok(facts.localSet === undefined ? 'xcatha-setup has not run here' : `set up for data set ${facts.localSet}`),
+  ),
+  check('agents-installed', 'the four agents are installed', ({ missingAgents }) =>
+    missingAgents.length === 0
+      ? ok('/usr/lib/ocf/resource.d/xcat')
+      : problem(
+          `not in /usr/lib/ocf/resource.d/xcat: ${missingAgents.join(', ')}`,
+          'install the same release of xcatha on both nodes',
+        ),
+  ),
+  check('tools-installed', 'the programs that xcatha calls are installed', (facts) => {
+    const installed = valueOrSkip(facts.tools);
+    return mergeFindings(
+      toolFinding(installed, requiredTools, true),
+      toolFinding(installed, usefulTools, false),
+      facts.settings && databaseToolFinding(facts),
+    );
+  }),
+  check('time-service', 'a time service runs', ({ time }) => {
+    const { service } = valueOrSkip(time);
+    if (service !== undefined) return ok(`unit ${service} runs`);
+    return warning(
+      'no time service runs (chrony, ntp, systemd-timesyncd)',
+      'start and enable one on both nodes: certificates and log timestamps need a correct clock',
+    );
+  }),
+  check('time-synchronised', 'the clock is synchronised', ({ time }) => {
+    const { synchronised } = valueOrSkip(time);
+    if (synchronised === undefined) throw new NotApplicable('timedatectl does not say whether the clock is kept');
+    if (synchronised) return ok('NTPSynchronized=yes');
+    return warning('the kernel says that the clock is not synchronised', 'check the time service: chronyc tracking');
+  }),
+  check('room-here', 'the file systems of this node have free space', ({ room }) => {
+    const places = valueOrSkip(room);
+    const text = ({ path, freeBytes }: (typeof places)[number]) => `${path} has ${bytesText(freeBytes)} free`;
+    const readOnly = places.filter(({ isReadOnly }) => isReadOnly).map(({ path }) => path);
+    if (readOnly.length > 0)
+      return problem(
+        `mounted read-only: ${readOnly.join(', ')}`,
+        'the management node could not start here: dmesg says why',
+      );
+    const run = places.find(({ path, freeBytes }) => path === '/run' && freeBytes < runBytes);
+    if (run) {
+      const need = bytesText(runBytes);
+      const advice = `the management node could not start here, systemd needs ${need}: du -x /run shows what fills it`;
+      return problem(text(run), advice);
+    }
+    const low = places.flatMap((place) => {
+      const { path, freeBytes, freeInodes = lowInodes } = place;
+      if (path !== '/run' && freeBytes < lowBytes) return [text(place)];
+      return freeInodes < lowInodes ? [`${path} has ${freeInodes} free inodes`] : [];
+    });
+    if (low.length === 0) return ok(places.map(text).join(', '));
+    return warning(
+      low.join(', '),
+      'free some space: logs, the cluster and the services of the management node write there',
+    );
+  }),
+  check('distribution-known', 'the distribution is one that xcatha knows', ({ assumptions }) =>
+    assumptions === undefined
+      ? ok('its units and directories are known')
+      : warning(assumptions, 'check that these are the units and directories of this node'),
+  ),
+  check('selinux', 'SELinux is disabled or permissive', (facts) => {
+    const state = valueOrSkip(facts.selinux);
+    const finding = selinuxFinding(state) ?? ok('it is not enforcing, now or after a reboot');
+    // On the active node the services evidently work. On a passive node they might fail to start.
+    return state.isEnforcing && facts.role === 'passive' ? { ...finding, severity: 'problem' } : finding;
+  }),
+];
+
+export function databaseToolFinding(facts: Facts): Finding {
+  const { database } = settingsOrSkip(facts);
+  return toolFinding(valueOrSkip(facts.tools), [databaseTool(database)], database !== 'sqlite');
+}
+
+/** Reports missing tools: as a problem if they are `needed`, else as a warning. */
+export function toolFinding(
+  installed: Readonly<Record<string, boolean>>,
+  tools: readonly Tool[],
+  needed: boolean,
+): Finding {
+  const missing = tools.filter(({ names }) => !names.some((name) => installed[name]));
+  if (missing.length === 0)
+    return ok(tools.flatMap(({ names }) => names.find((name) => installed[name]) ?? []).join(', '));
+  const evidence = missing.map(({ names, purpose }) => `${names.join(' or ')} (for ${purpose})`);
+  const packages = [...new Set(missing.map(({ from }) => packageName(from)))];
+  const advice = `install the package${packages.length > 1 ? 's' : ''} ${listText(packages)}`;
+  return (needed ? problem : warning)(`not installed: ${evidence.join('; ')}`, advice);
+}
+
+const bootFindings = {
+  configuration: warning(`${selinuxConfig} makes SELinux enforcing at the next boot`, {
+    command: `sed -i 's/^SELINUX=.*/SELINUX=permissive/' ${selinuxConfig}`,
+  }),
+  kernel: warning("the kernel's command line makes SELinux enforcing at the next boot", {
+    command: 'grubby --update-kernel=ALL --remove-args=enforcing',
+  }),
+};
+
+/** xCAT has no SELinux policy, and the files on the shared directory have no labels that would let the services read them. */
+export function selinuxFinding(state: SelinuxState | undefined): Finding | undefined {
+  const { isEnforcing, atBoot } = state ?? {};
+  if (!isEnforcing && atBoot === undefined) return undefined;
+  return mergeFindings(
+    isEnforcing && warning('SELinux is enforcing, which can deny the services their shared files', 'setenforce 0'),
+    atBoot && bootFindings[atBoot],
+  );
+}

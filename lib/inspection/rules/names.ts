@@ -1,0 +1,108 @@
+import { type Finding, listText, ok, problem, warning } from '../../findings/finding';
+import { guarded, type Remedy, remedy } from '../../findings/remedy';
+import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
+import { sameIp } from '../../host/network/ip-address';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import type { ResolverObstacle } from '../facts/network-managers';
+import { loopAdvice, type ResolvingFacts } from '../facts/resolving';
+import { type Check, check, requireActive, settingsOrSkip } from '../questions';
+import { hostnameProblem } from './agreement';
+
+const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
+const disableNameserver = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;
+
+/** Host names, and how they are resolved. */
+export const nameChecks: readonly Check[] = [
+  check(
+    'names-resolution',
+    'the virtual name resolves to the virtual address, and the resolver is configured',
+    (facts) => {
+      const { ip, hostname, setNameserver } = settingsOrSkip(facts);
+      const { hosts, lost, misread } = valueOrSkip(facts.names);
+      const name = hostname ?? namesOfAddress(hosts, ip)[0];
+      if (name === undefined) {
+        return problem(`/etc/hosts has no name for ${ip}, and hostname is not set`, 'add the entry on both nodes');
+      }
+      const wrong = hostnameProblem(name, ip, valueIfKnown(facts.cluster)?.clusterNodes ?? [], hosts);
+      if (wrong) return wrong;
+      if (misread !== undefined) {
+        return warning(`/etc/hosts ${misread}, so the resolver misses entries`, 'save it as plain text with LF');
+      }
+      if (lost.length > 0) {
+        requireActive(facts);
+        const advice = valueIfKnown(facts.resolverObstacle) ? 'see names-resolver' : restart;
+        return warning(lost.join('; '), advice);
+      }
+      if ('why' in facts.resolving && facts.resolving.failure?.id === 'timeout') throw facts.resolving.failure;
+      const resolving = valueIfKnown(facts.resolving);
+      const unresolved = resolving && resolvingFinding(ip, setNameserver, resolving);
+      if (unresolved) return unresolved;
+      const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));
+      if (isThere || facts.role === 'active') return ok(`${ip} ${name}`);
+      return warning(`/etc/hosts has no ${name}`, `add it, on both nodes alike: ${ip} ${name}`);
+    },
+  ),
+  check('hostname', 'the active node has the virtual host name, the passive node its own', (facts) => {
+    const { hostname: virtual, setHostname } = settingsOrSkip(facts);
+    const { hostname, isFixed } = valueOrSkip(facts.names);
+    if (!setHostname || virtual === undefined) throw new NotApplicable('the host name is not managed');
+    if (isFixed) throw new NotApplicable('the host name stays, since DRBD or LVM needs it');
+    const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];
+    if (hasVirtualName === (facts.role === 'active')) return ok(hostname);
+    return hasVirtualName
+      ? warning(
+          `this node is not the management node and has its host name, ${hostname}`,
+          `hostname "$(cat /etc/hostname)"`,
+        )
+      : warning(`the host name is ${hostname}, expected ${virtual}`, `hostname ${virtual}; find out who changed it`);
+  }),
+  check('names-resolver', 'the virtual address can be the first name server', (facts) => {
+    const { ip, setNameserver } = settingsOrSkip(facts);
+    if (!setNameserver) throw new NotApplicable('set_nameserver is false');
+    if (valueIfKnown(facts.externalDns))
+      return warning(`site.externaldns is set, so the cluster runs no name server at ${ip}`, disableNameserver);
+    return resolverFinding(ip, valueOrSkip(facts.resolverObstacle)) ?? ok('no other program overwrites it');
+  }),
+];
+
+function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFacts): Finding | undefined {
+  const { domain, loops, reachesNamed, isGivenToResolved } = facts;
+  if (loops.length > 0) {
+    return warning(
+      `named forwards to ${listText(loops)}, which leads back to named, so queries for outside names can time out`,
+      isGivenToResolved ? restart : loopAdvice,
+    );
+  }
+  if (reachesNamed || !setNameserver) return undefined;
+  return warning(
+    `this host does not get its answers for ${domain} from ${ip}`,
+    isGivenToResolved ? restart : 'look for "options rotate" in /etc/resolv.conf',
+  );
+}
+
+/** How to give each program that writes resolv.conf a first name server. */
+const keeperAdvice: Readonly<Record<string, (ip: string) => Remedy>> = {
+  NetworkManager: () =>
+    remedy`replace the link with a file: ${guarded('[ -L /etc/resolv.conf ]', 'cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf', 'it is no link')}`,
+  resolvconf: (ip) =>
+    `add "nameserver ${ip}" to /etc/resolvconf/resolv.conf.d/head (openresolv: name_servers=${ip} in /etc/resolvconf.conf) and run resolvconf -u`,
+  netconfig: (ip) =>
+    `put ${ip} first in NETCONFIG_DNS_STATIC_SERVERS in /etc/sysconfig/network/config and run netconfig update -f`,
+  dhclient: (ip) => `add "prepend domain-name-servers ${ip};" to dhclient.conf`,
+  dhcpcd: (ip) => `add "nameserver ${ip}" to /etc/resolv.conf.head`,
+};
+
+export function resolverFinding(ip: string, obstacle: ResolverObstacle | undefined): Finding | undefined {
+  if (!obstacle) return undefined;
+  if ('override' in obstacle) {
+    return warning(
+      `${obstacle.override} sets rc-manager, so NetworkManager overwrites /etc/resolv.conf while this node is active`,
+      'remove that line, then run nmcli general reload conf',
+    );
+  }
+  const advice = keeperAdvice[obstacle.keeper]?.(ip) ?? `make it list ${ip} first`;
+  return warning(
+    `/etc/resolv.conf is managed by ${obstacle.keeper} and does not begin with nameserver ${ip}, so xcat-vip is degraded on this node`,
+    remedy`${advice}; or ${disableNameserver}`,
+  );
+}

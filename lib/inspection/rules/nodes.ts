@@ -1,0 +1,180 @@
+import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
+import { addressesOfName } from '../../host/names/name-service';
+import { sameNetwork } from '../../host/network/ip-address';
+import { corosyncNodes } from '../../pacemaker/corosync';
+import type { NodeRecord } from '../../xcat/records/node-record';
+import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
+import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../facts/node-differences';
+import type { Versions } from '../facts/versions';
+import {
+  type Check,
+  check,
+  clusterOrSkip,
+  type Facts,
+  requireActive,
+  settingsOrSkip,
+  storageOrSkip,
+} from '../questions';
+import { toChange, toChangeAddress, versionProblems } from './agreement';
+import { interfaceFindings } from './dhcp';
+
+/** Compares what the nodes have recorded of themselves on the shared directory. */
+export const nodeChecks: readonly Check[] = [
+  check(
+    'nodes-agree',
+    'the nodes were set up for this data, and for the address, name and directory of the group',
+    (facts) => {
+      // The attach mode is not compared: it may be changed later, and each start uses the group's value.
+      const { ip, hostname, directory, database } = settingsOrSkip(facts);
+      const wanted = { ip, hostname, directory, database };
+      const keys = Object.keys(wanted) as (keyof typeof wanted)[];
+      const findings = recordsOf(facts).flatMap((record) => [
+        setFinding(facts, record),
+        record.former &&
+          warning(
+            `${record.node} was last set up for ${record.former.hostname} (${record.former.ip})`,
+            'run xcatha-setup there',
+          ),
+        ...keys
+          .filter((key) => wanted[key] !== undefined && record[key] !== wanted[key])
+          .map((key) =>
+            warning(
+              `${record.node}: ${key} ${record[key]}, the group has ${wanted[key]}`,
+              `correct the parameter of the resource; ${key === 'ip' || key === 'hostname' ? toChangeAddress : toChange}`,
+            ),
+          ),
+      ]);
+      return mergeFindings(ok(`${ip} ${hostname ?? ''}`), ...findings);
+    },
+  ),
+  check('nodes-versions', 'the nodes have the same xCAT, distribution and database server', versionFinding),
+  check('nodes-subnet', "the nodes' own addresses lie in the network of the virtual address", (facts) => {
+    const { ip, nic } = settingsOrSkip(facts);
+    const held = valueOrSkip(facts.addresses).filter((address) => address.ip !== ip);
+    const own = held.filter((address) => nic === undefined || address.nic === nic);
+    const fitting = own.find((address) => sameNetwork(address.ip, ip, address.prefix));
+    if (fitting) return ok(`${fitting.ip}/${fitting.prefix} on ${fitting.nic}`);
+    const has = own.map((address) => `${address.ip}/${address.prefix}`).join(', ') || 'no address';
+    return problem(
+      `${nic ?? 'this node'} has ${has}, and ${ip} is in none of its networks`,
+      'give it an address there',
+    );
+  }),
+  check('nodes-resolve', 'the names of all nodes are in /etc/hosts', (facts) => {
+    const { clusterNodes } = clusterOrSkip(facts);
+    const { hosts } = valueOrSkip(facts.names);
+    // Debian's installer maps the host name to 127.0.1.1, which other hosts cannot reach.
+    const isReached = (address: string) => !sameNetwork(address, '127.0.0.1', 8);
+    const missing = clusterNodes.filter((name) => !addressesOfName(hosts, name).some(isReached));
+    if (missing.length === 0) return ok(clusterNodes.join(', '));
+    const addresses = corosyncNodes(facts.corosync ?? '');
+    const entries = missing.map(
+      (name) =>
+        `${addresses.find((node) => node.name?.toLowerCase() === name.toLowerCase())?.address ?? 'ADDRESS'} ${name}`,
+    );
+    return warning(
+      `/etc/hosts has no ${listText(missing)}`,
+      `when DNS moves, the nodes must find each other: add ${entries.join('; ')}`,
+    );
+  }),
+  check('nodes-accounts', 'the owners of shared files have the same UIDs and GIDs on all nodes', (facts) => {
+    const { directory } = settingsOrSkip(facts);
+    const nodes = valuesOfAllNodes(facts, ({ accounts }) => accounts && { accounts }, {
+      accounts: valueOrSkip(facts.accounts),
+    });
+    const owners = valueOrSkip(facts.owners);
+    nodes.sort((one, other) => Number(other.node === owners.from) - Number(one.node === owners.from));
+    const different = accountDifferences(owners, nodes, directory);
+    if (different.length === 0) return ok(`${owners.users.length + owners.groups.length} beside root`);
+    const commands = different.map(({ advice }) => remedy`${advice}; `);
+    return warning(
+      different.map(({ text }) => text).join('; '),
+      remedy`${commands.flat()}then run xcatha-setup again where you did`,
+    );
+  }),
+  check('nodes-interfaces', "the interfaces that xCAT's tables name exist on all nodes", (facts) => {
+    requireActive(facts);
+    const { ip, hostname } = settingsOrSkip(facts);
+    const { site, networks } = valueOrSkip(facts.tables);
+    const own = valueOrSkip(facts.addresses).filter((address) => address.ip !== ip);
+    const nodes = valuesOfAllNodes(facts, ({ addresses }) => addresses && { addresses }, { addresses: own });
+    const named = namedInterfaces(site, networks);
+    const different = interfaceDifferences(named, nodes, hostname, ip);
+    const sources = different.map(({ source }) => source);
+    // If site.dhcpinterfaces names an interface that a node lacks, the other DHCP findings only follow from that.
+    const rest = sources.includes('site.dhcpinterfaces') ? [] : interfaceFindings(facts, sources);
+    if (different.length + rest.length === 0) return ok(named.dhcp || named.networks.join(', ') || 'none is named');
+    // Only Kea uses networks.mgtifname.
+    const judge = ({ source }: Difference) => (source === 'networks.mgtifname' ? warning : problem);
+    return mergeFindings(...different.map((one) => judge(one)(one.text, one.advice)), ...rest);
+  }),
+];
+
+/** Whether a node was set up for the data set that is on the shared directory. */
+function setFinding(facts: Facts, { node, set }: NodeRecord): Finding {
+  if (set === storageOrSkip(facts).manifest?.set) return ok('');
+  return problem(
+    `${node} was set up for ${set}`,
+    'its start refuses this data (wrong-set): run xcatha-setup there again',
+  );
+}
+
+export function setsFinding(facts: Facts): Finding {
+  const findings = recordsOf(facts).map((record) => setFinding(facts, record));
+  return mergeFindings(ok(storageOrSkip(facts).manifest?.set ?? ''), ...findings);
+}
+
+/** Whether at least two nodes are set up. */
+export function joinedFinding(facts: Facts): Finding {
+  const joined = clusterOrSkip(facts).clusterNodes.filter((name) => recordsOf(facts).some(({ node }) => node === name));
+  return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
+}
+
+export function singleNodeWarning(joined: readonly string[]): Finding {
+  return warning(
+    `set up: ${listText(joined)}`,
+    'with one node there is nothing to fail over to: run xcatha-setup on another',
+  );
+}
+
+/** Compares the versions of this node with those of the others: all of them, or `only` one. */
+export function versionFinding(facts: Facts, only?: keyof Versions): Finding {
+  const node = valueIfKnown(facts.cluster)?.node;
+  const records = recordsOf(facts);
+  // The record of this node may be outdated.
+  const own = records.find((record) => record.node === node);
+  const here: Versions | undefined = own ? { ...own, ...valueIfKnown(facts.versions) } : valueIfKnown(facts.versions);
+  if (!here) throw new NotApplicable('this node has not recorded its versions');
+  const others = records.filter((record) => record.node !== node);
+  if (only && [here, ...others].every((one) => one[only] === undefined))
+    throw new NotApplicable('no node has recorded it');
+  const compared = (other: NodeRecord): Versions => (only ? { ...here, [only]: other[only] } : other);
+  const wrong = others
+    .flatMap((other) => versionProblems(here, compared(other), other.node))
+    .map((one) => problem(one.evidence, remedy`${one.remedy ?? ''}, then run xcatha-setup again on each`));
+  const versions = only ? [here[only]] : [here.xcatVersion, here.distribution, here.databaseVersion];
+  return mergeFindings(ok(versions.filter(Boolean).join(', ')), ...wrong);
+}
+
+/** The records of those nodes that the cluster still has. */
+function recordsOf(facts: Facts): readonly NodeRecord[] {
+  const clusterNodes = valueIfKnown(facts.cluster)?.clusterNodes;
+  const records = storageOrSkip(facts).records.filter(({ node }) => clusterNodes?.includes(node) ?? true);
+  if (records.length === 0) throw new NotApplicable('no node has left its record on the shared directory');
+  return records;
+}
+
+/**
+ * Returns what the other nodes recorded when they joined, and this node's current value, sorted by node name. @throws NotApplicable if no
+ * other node has recorded it.
+ */
+function valuesOfAllNodes<T extends object>(facts: Facts, said: (record: NodeRecord) => T | undefined, here: T) {
+  const { node } = clusterOrSkip(facts);
+  const others = recordsOf(facts).flatMap((record) => {
+    const values = record.node === node ? undefined : said(record);
+    return values ? [{ ...values, node: record.node }] : [];
+  });
+  if (others.length === 0) throw new NotApplicable('no other node has recorded it');
+  return [...others, { ...here, node }].sort((one, other) => one.node.localeCompare(other.node));
+}

@@ -1,0 +1,84 @@
+import { groupFailures, neededIds } from '../../cluster/state/failures';
+import { failCounts } from '../../cluster/state/history';
+import { failedText, isStarted } from '../../cluster/state/situation';
+import { mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
+import { NotApplicable } from '../fact';
+import { type Check, check, isGroupInTransition, obstaclesFor, registeredCluster, storageOrSkip } from '../questions';
+import { cleanupWithStorage } from './placement-causes';
+import { outdatedSurvivor } from './replication';
+
+/** Checks of the group's runtime state. */
+export const runningChecks: readonly Check[] = [
+  check('group-started', 'all resources are started on one node', (facts) => {
+    const cluster = registeredCluster(facts);
+    const { situation } = cluster;
+    if (situation.activeNode !== undefined) return ok(`on ${situation.activeNode}`);
+    const places = situation.resources.map(
+      ({ id, role, nodes }) => `${id} ${role}${nodes.length > 0 ? ` on ${nodes.join(' and ')}` : ''}`,
+    );
+    const survivor = outdatedSurvivor(cluster);
+    if (survivor) return survivor;
+    if (isGroupInTransition(cluster))
+      return warning(
+        places.join(', '),
+        'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
+      );
+    const missing = situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
+    const failed = groupFailures(cluster).failed.map(({ resource }) => resource);
+    const cleanup = cleanupWithStorage(cluster.cib, [...missing, ...failed]);
+    return problem(
+      places.join(', '),
+      remedy`the management node is incomplete: crm_mon -1rf says why; ${cleanup} tries again`,
+    );
+  }),
+  check('group-failures', 'no action of a resource has failed', (facts) => {
+    const cluster = registeredCluster(facts);
+    const { failed } = groupFailures(cluster);
+    const counts = failCounts(cluster.cib).filter(({ resource }) => neededIds(cluster).includes(resource));
+    if (failed.length === 0 && counts.length === 0) return ok('no failed action and no fail count');
+    const evidence = [
+      ...failed.map(failedText),
+      ...counts
+        .filter(({ resource, node }) => !failed.some((one) => one.resource === resource && one.node === node))
+        .map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
+    ];
+    const ids = [...failed, ...counts].map(({ resource }) => resource);
+    const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupWithStorage(cluster.cib, ids)}`;
+    return warning(evidence.join('; '), advice);
+  }),
+  check('group-degraded', 'no resource reports that it is degraded', (facts) => {
+    const said = groupFailures(registeredCluster(facts)).degraded;
+    if (said.length === 0) return ok('no monitor reports it');
+    const obstacles = obstaclesFor('group-degraded', facts);
+    if (obstacles.length > 0) return mergeFindings(...obstacles);
+    return warning(
+      said.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`).join('; '),
+      'docs/exit-reasons.md explains the id in brackets',
+    );
+  }),
+  check('group-owner', 'the owner record names the node where the group runs', (facts) => {
+    const cluster = registeredCluster(facts);
+    const { situation } = cluster;
+    if (isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
+    const { owner } = storageOrSkip(facts);
+    const data = situation.resources.find(({ id }) => id === 'xcat-shareddata');
+    const [node] = data?.nodes ?? [];
+    if (node === undefined) {
+      if (owner?.state !== 'held') return ok('no owner, and the group does not run');
+      return warning(
+        `held by ${owner.node}, and the group does not run`,
+        'the next start takes it over, with fencing at once, without it after owner_timeout (30 s)',
+      );
+    }
+    if (situation.nodes.some(({ name, unclean }) => unclean && name === node)) {
+      throw new NotApplicable(`${node} has failed and is not yet fenced, see cluster-nodes`);
+    }
+    if (owner?.state === 'held' && owner.node === node) return ok(`held by ${node}`);
+    const seen = owner ? `${owner.state} by ${owner.node}` : 'missing';
+    return problem(
+      `the record is ${seen}, the group runs on ${node}`,
+      remedy`find out who changed it, then ${{ restart: 'xcat-shareddata' }}; never start xCAT on ${owner?.node ?? 'the other node'} meanwhile`,
+    );
+  }),
+];

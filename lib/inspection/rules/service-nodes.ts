@@ -1,0 +1,46 @@
+import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
+import { commandText, groupedBy } from '../../xcat/references/change';
+import { bypassingNetworks } from '../../xcat/references/service-nodes';
+import { xcatmasterKeyword } from '../../xcat/tables';
+import { valueOrSkip } from '../fact';
+import { type Check, check, type Facts, requireTables } from '../questions';
+
+export const serviceNodeCheck: Check = check(
+  'service-nodes',
+  'service nodes use the database at a virtual address, and boot their own nodes',
+  (facts) => {
+    requireTables(facts);
+    return mergeFindings(answersFinding(facts), ...tftpFindings(facts));
+  },
+);
+
+function answersFinding(facts: Facts): Finding {
+  const answers = valueOrSkip(facts.serviceNodes);
+  const namesOf = (some: typeof answers): string[] => some.map(({ name }) => name);
+  if (answers.length === 0) return ok('none uses the database');
+  const failed = answers.filter(({ fault }) => fault !== undefined);
+  if (failed.length === 0) return ok(`xcatd answers on ${sampleText(namesOf(answers))}`);
+  const faults = [...groupedBy(failed, ({ fault = '' }) => fault)];
+  const range = namesOf(failed).join(',');
+  return warning(
+    faults.map(([fault, nodes]) => `${sampleText(namesOf(nodes))}: ${fault}`).join('; '),
+    `check that each is up and has a virtual address as xcatmaster, then run updatenode ${range} -P servicenode and xdsh ${range} "systemctl restart xcatd"`,
+  );
+}
+
+function tftpFindings(facts: Facts): Finding[] {
+  const networks = bypassingNetworks(valueOrSkip(facts.tables), valueOrSkip(facts.addressing));
+  return networks.map(({ netname: object = '', tftpserver: found = '' }) => {
+    const command = commandText({
+      table: 'networks',
+      object,
+      attribute: 'tftpserver',
+      found,
+      wanted: xcatmasterKeyword,
+    });
+    return warning(
+      `networks ${object}: tftpserver is ${found}, so service nodes send their nodes to the management node for boot files`,
+      `an earlier xcatha-setup may have set that: run ${command}, and restart xcatd on the service nodes; if it is intended, set tftpserver=${found} on those nodes`,
+    );
+  });
+}

@@ -1,0 +1,106 @@
+import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import type { AttachMode } from '../../host/storage/attachment';
+import { type DirectoryFacts, isOpenToAll } from '../../host/storage/directory';
+import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
+import { NotApplicable, valueOrSkip } from '../fact';
+import { type Check, check, type Facts, settingsOrSkip, storageOrSkip } from '../questions';
+
+const mib = 1024 * 1024;
+/** With less space, writes by xCAT, its database or a monitor may soon fail. */
+const lowBytes = 1024 * mib;
+const criticalBytes = 64 * mib;
+const lowInodes = 10_000;
+
+/** The shared directory itself. */
+export const storageChecks: readonly Check[] = [
+  check('storage-answers', 'the shared directory exists and responds', (facts) => {
+    const { directory, attach } = settingsOrSkip(facts);
+    if (!('known' in facts.storage)) {
+      const { why, failure } = facts.storage;
+      const upgrade =
+        'upgrade xcatha on this node to the release of the other one; if they are the same, restore the file from a backup';
+      return problem(why, failure?.id === 'bad-manifest' ? upgrade : 'check the storage and its network');
+    }
+    const storage = storageOrSkip(facts);
+    return directoryFinding(directory, storage) ?? symlinkFinding(directory, storage, attach) ?? ok(directory);
+  }),
+  check('storage-access', 'root can write to it, and the web server and tftp can read through it', (facts) =>
+    mergeFindings(...accessFindings(settingsOrSkip(facts).directory, directoryOrSkip(facts))),
+  ),
+  check('storage-room', 'it has free space', (facts) => {
+    const { freeBytes, freeInodes } = directoryOrSkip(facts);
+    const inodes = freeInodes === undefined ? '' : `, ${freeInodes} files`;
+    const evidence = `${Math.floor(freeBytes / mib)} MiB${inodes} free`;
+    const advice =
+      'free some space, or enlarge it: on a full disk xCAT saves nothing, and takeovers use up the reserve';
+    if (freeBytes < criticalBytes || freeInodes === 0) return problem(evidence, advice);
+    const isLittle = freeBytes < lowBytes || (freeInodes !== undefined && freeInodes < lowInodes);
+    return isLittle ? warning(evidence, advice) : ok(evidence);
+  }),
+  check('storage-type', 'its file system suits xCAT and a database', (facts) => {
+    const { type } = directoryOrSkip(facts);
+    const found = fileSystemProblem(type, settingsOrSkip(facts).database);
+    if (!found) return ok(type);
+    return (found.grade === 'unusable' ? problem : warning)(found.problem, fileSystemAdvice);
+  }),
+  check('storage-delegations', 'its NFSv4 server grants no delegations', (facts) => {
+    const { server, version, leaseSeconds, areGranted } = valueOrSkip(facts.delegations);
+    if (!areGranted) return ok(`${server} granted none on a file that was just read`);
+    const otherwise =
+      version === '4.0' ? "; or mount with vers=4.1 or later, so that at least xcatha's own files get none" : '';
+    return warning(
+      `${server} grants delegations: after a crash, the takeover waits for their lease of ${leaseSeconds} s`,
+      `turn them off on the server (Linux: sysctl -w fs.leases-enable=0, and the same in /etc/sysctl.d)${otherwise}`,
+    );
+  }),
+  check('storage-shared', 'it is storage that the other node can see', (facts) => {
+    const { ownFileSystem, manifest, type } = directoryOrSkip(facts);
+    if (ownFileSystem === undefined) return ok(`a ${type} file system of its own`);
+    const { directory } = settingsOrSkip(facts);
+    const advice = 'is the shared storage mounted? The other node does not see what is written there now';
+    return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
+  }),
+];
+
+function directoryOrSkip(facts: Facts) {
+  const storage = storageOrSkip(facts);
+  if (storage.kind !== 'directory') throw new NotApplicable('the shared directory is not there');
+  return storage;
+}
+
+export function directoryFinding(directory: string, { kind }: DirectoryFacts): Finding | undefined {
+  if (kind === 'directory') return undefined;
+  return kind === 'absent'
+    ? problem(
+        `there is no directory ${directory}`,
+        `mount the shared storage first, then make it (mkdir -p ${directory})`,
+      )
+    : problem(`${directory} is not a directory`, 'use the directory where the shared storage is mounted');
+}
+
+/** The mount table has only real paths, so a bind mount made through a link is not recognised. */
+export function symlinkFinding(directory: string, { real }: DirectoryFacts, attach: AttachMode): Finding | undefined {
+  if (real === directory || attach !== 'bind') return undefined;
+  return problem(
+    `${directory} is a symbolic link to ${real}, which bind mounts cannot use`,
+    `give -p ${real}, on all nodes`,
+  );
+}
+
+export function accessFindings(directory: string, { writable, mode }: DirectoryFacts): Finding[] {
+  const seen = `mode ${mode.toString(8)}`;
+  return [
+    writable
+      ? ok('writable for root')
+      : problem(
+          `root may not write to ${directory}`,
+          'is it mounted read-only (dmesg says why), or exported with root_squash?',
+        ),
+    (mode & 0o001) !== 0
+      ? ok(seen)
+      : problem(`${directory} has ${seen}`, `the web server and tftp cannot read through it: chmod o+x ${directory}`),
+    isOpenToAll(mode)
+      ? problem(`every user may replace what is in ${directory} (${seen})`, `chmod go-w ${directory}`)
+      : ok(''),
+  ];
+}

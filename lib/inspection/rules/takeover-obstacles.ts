@@ -1,0 +1,212 @@
+import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
+import { groupFailures } from '../../cluster/state/failures';
+import { stoppedOnPurpose } from '../../cluster/state/group';
+import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
+import { type Finding, listText, mergeFindings, problem, warning } from '../../findings/finding';
+import { onlyWithout, remedy } from '../../findings/remedy';
+import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
+import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
+import { corosyncValues } from '../../pacemaker/corosync';
+import { type Fact, valueIfKnown } from '../fact';
+import type { Cluster } from '../facts/cluster';
+import type { Forecast, SimulationResult } from '../facts/forecast';
+import { promotionObstacles } from './fence-peer';
+import { notSetUpFinding, probeFinding } from './placement-causes';
+import { copyFinding } from './replication';
+import { fencingFindings, ignoresQuorum, votesFinding } from './survival';
+
+/** Something that keeps a node from taking over. */
+export interface Obstacle extends Finding {
+  /** The check that reports it. */
+  readonly id: string;
+  /** A move that is forced ignores it. */
+  readonly isOverridable?: true;
+}
+
+/**
+ * What keeps a node from taking over, in the event that the forecast is for. `status`, `check`, the metrics, the readiness test, a move
+ * and the drill all go by this, and only filter it.
+ */
+export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: string): Obstacle[] {
+  const status = cluster.situation.nodes.find(({ name }) => name === node);
+  const state = nodeFinding(node, status);
+  const notSetUp = notSetUpFinding(cluster.cib, node);
+  const general = [
+    ...reportedBy('cluster-in-charge', groupObstacles(cluster)),
+    ...reportedBy('cluster-nodes', [state]),
+    ...reportedBy('group-nodes', [notSetUp]),
+  ];
+  const unstartable = groupFailures(cluster).degraded.flatMap(
+    ({ reason }) => startObstacle(idOfReason(reason), reason) ?? [],
+  );
+  if (state || notSetUp) return general;
+  // The scheduler does not know the state of a copy. What it makes of these causes would only repeat them.
+  const known = [...general, ...copyObstacles(cluster, node)];
+  const outcome = forecast.outcomeOn(node);
+  const placement = [...(known.length > 0 ? known : placementObstacles(outcome, node)), ...unstartable];
+  const { loss } = forecast;
+  if (!loss) return placement;
+  const after = placement.length === 0 ? valueIfKnown(outcome)?.resources : undefined;
+  return [
+    ...placement,
+    ...reportedBy('cluster-survivor', [votesFinding(cluster, loss)]),
+    ...reportedBy('drbd-settings', promotionObstacles(cluster, node)),
+    ...fencingFindings(cluster, loss, after).map((finding) => ({ id: 'fencing-devices', ...finding })),
+  ];
+}
+
+const startRemedies: Partial<Record<ReasonId, string>> = {
+  'db-access':
+    "if the password of xCAT's account was changed, write the new one into /etc/xcat/cfgloc on the management node, after the second |; otherwise run xcatha-setup there again, which gives the nodes access",
+  'db-config': 'correct that line on the management node',
+};
+
+/** The obstacle, if the running group has a problem with which it could not start again. */
+export function startObstacle(id: ReasonId | undefined, reason: string): Obstacle | undefined {
+  if (!id || !exitReasons[id].preventsStart) return undefined;
+  const finding = problem(`no start can succeed: ${reason}`, startRemedies[id] ?? `see ${id} in docs/exit-reasons.md`);
+  return { ...finding, id: 'group-degraded', isOverridable: true };
+}
+
+/** A host that joined the cluster without its packages has no copy either, but the repair begins with the packages. */
+function copyObstacles(cluster: Cluster, node: string): Obstacle[] {
+  const copy = copyFinding(cluster, node);
+  const probe = copy && probeFinding(cluster.cib, node);
+  return probe ? reportedBy('cluster-nodes', [probe]) : reportedBy('drbd-replication', [copy]);
+}
+
+function reportedBy(id: string, findings: readonly (Finding | undefined)[]): Obstacle[] {
+  return findings.flatMap((finding) => (finding ? [{ ...finding, id }] : []));
+}
+
+function placementObstacles(outcome: Fact<SimulationResult>, node: string): Obstacle[] {
+  const id = 'group-nodes';
+  if (!('known' in outcome)) {
+    const evidence = `it is not known whether the cluster would start ${groupId} on ${node}: ${outcome.why}`;
+    const advice = 'crm_verify --live-check --verbose shows errors in the configuration';
+    return [{ id, severity: 'unknown', evidence, remedy: advice, isOverridable: true }];
+  }
+  const { missing, causes, leavesAgain } = outcome.known;
+  if (missing.length === 0) return [];
+  const unexplained = problem(
+    `the cluster would not run ${listText(missing)} on ${node}`,
+    'crm_simulate --live-check --show-scores shows the scores',
+  );
+  return (causes.length > 0 ? causes : [unexplained]).map((cause) =>
+    leavesAgain
+      ? { id, ...cause, evidence: `it would move away again at once: ${cause.evidence}`, isOverridable: true }
+      : { id, ...cause },
+  );
+}
+
+/** The other nodes that can take over from a node, and why the rest cannot. */
+export function successors(cluster: Cluster, node: string, obstaclesOf: (other: string) => readonly Obstacle[]) {
+  const others = cluster.clusterNodes.filter((name) => name !== node);
+  const alone = problem('the cluster has only this node', 'add a second one');
+  return {
+    fit: others.filter((name) => obstaclesOf(name).length === 0),
+    why: others.length === 0 ? alone : mergeFindings(...others.flatMap(obstaclesOf)),
+  };
+}
+
+/** It does not block the takeover after a failure, or a move. */
+export function shutdownLockFinding(cib: Cib): Finding | undefined {
+  if (!isTrue(clusterProperty(cib, 'shutdown-lock'))) return undefined;
+  return warning(
+    'shutdown-lock=true, so the management node stops and does not move when its node is shut down or rebooted',
+    remedy`move it before each shutdown, or ${{ setProperty: { name: 'shutdown-lock', value: 'false' } }}`,
+  );
+}
+
+/** Whether a node that boots alone may start the group while another node runs it. */
+export function startupFinding(cib: Cib): Finding | undefined {
+  if (!isFalse(clusterProperty(cib, 'startup-fencing'))) return undefined;
+  return problem('startup-fencing=false, so a node that boots alone assumes that the other nodes are off', {
+    setProperty: { name: 'startup-fencing', value: 'true' },
+  });
+}
+
+type GroupState = Pick<Cluster, 'cib' | 'situation'>;
+
+/** What keeps the cluster from starting or moving the group, on any node. `id` is that of the failover's refusal. */
+export function groupObstacles({ cib, situation }: GroupState, corosync?: string) {
+  const found: (Finding & { readonly id: 'no-quorum' | 'group-unmanaged' | 'group-stopped' })[] = [];
+  // From the CIB: crm_mon does not report quorum during a DC election.
+  if (cib.configuration.parent?.attributes['have-quorum'] === '0' && !ignoresQuorum(cib))
+    found.push({ ...noQuorumFinding({ cib, situation }, corosync), id: 'no-quorum' });
+  const unmanaged = unmanagedFinding(situation);
+  if (unmanaged) found.push({ ...unmanaged, id: 'group-unmanaged' });
+  for (const id of stoppedOnPurpose(cib)) {
+    found.push({ ...problem(`${id} has been stopped by an administrator`, { start: id }), id: 'group-stopped' });
+  }
+  return found;
+}
+
+/** The usual case is a host that boots alone: with two_node, corosync waits until it has seen both. `corosync`: the text of corosync.conf. */
+function noQuorumFinding({ cib, situation }: GroupState, corosync: string | undefined): Finding {
+  const members = clusterNodes(cib);
+  const absent = members.filter((name) => !situation.nodes.some((node) => node.name === name && node.isMember));
+  const names = absent.length > 0 ? listText(absent) : 'the other nodes';
+  const isTwoNode = corosync ? corosyncValues(corosync, 'quorum.two_node').at(-1) === '1' : members.length === 2;
+  const command = isTwoNode
+    ? 'corosync-cmapctl -s quorum.cancel_wait_for_all u8 1'
+    : `corosync-quorumtool -e ${members.length - absent.length}`;
+  const effect = fencingState(cib).enabled
+    ? `this fences ${names}, even if it is running`
+    : `fencing is off, so first make sure that ${names} is switched off`;
+  return problem(
+    'this part of the cluster has no quorum, so it starts nothing',
+    remedy`start ${names}, or repair the network, whose links this shows: ${{ command: 'corosync-cfgtool -s' }}; or go on without ${names} (${effect}): ${{ command }}`,
+  );
+}
+
+function unmanagedFinding({ resources, nodes, maintenanceMode }: Situation): Finding | undefined {
+  if (maintenanceMode) {
+    const end = { setProperty: { name: 'maintenance-mode', value: 'false' } };
+    return warning('the cluster is in maintenance mode, so nothing fails over', remedy`when the work is done, ${end}`);
+  }
+  const unmanaged = resources.filter(({ managed }) => !managed);
+  const blocked = unmanaged.filter((resource) => resource.blocked).map(({ id }) => id);
+  if (blocked.length > 0) {
+    return warning(
+      `blocked after a failed stop: ${blocked.join(', ')}`,
+      remedy`fix the cause, then ${cleanupOf(blocked)}`,
+    );
+  }
+  const inMaintenance = (resource: ResourceStatus) =>
+    nodes.find((one) => one.maintenance && resource.nodes.includes(one.name));
+  const ids = unmanaged.filter((resource) => !inMaintenance(resource)).map(({ id }) => id);
+  if (ids.length > 0) {
+    const manage = forResources((id) => ({ manage: id }), ids);
+    const end = forResources((id) => ({ endMaintenance: id }), ids);
+    return warning(
+      `unmanaged, so it does not move: ${ids.join(', ')}`,
+      remedy`when the work is done, ${manage}, ${end}`,
+    );
+  }
+  const node = unmanaged[0] && inMaintenance(unmanaged[0]);
+  const finding = node && nodeFinding(node.name, node);
+  return finding && warning(`${finding.evidence}, so the management node does not move`, finding.remedy ?? '');
+}
+
+/** Whether the state of a node keeps it from running resources. */
+export function nodeFinding(name: string, node: NodeStatus | undefined): Finding | undefined {
+  const confirm = remedy`${name} is certainly switched off: ${onlyWithout(name, `stonith_admin --confirm ${name}`)}`;
+  if (node?.isUnseen) {
+    return problem(
+      `${name} has not joined the cluster, and is not known to be off`,
+      remedy`start it, or the cluster fences it as soon as it has quorum; only if that fails, and ${confirm}`,
+    );
+  }
+  if (node?.unclean) {
+    const advice = `no takeover before fencing succeeds: check the fencing devices (stonith_admin --history '*' --verbose)`;
+    return problem(
+      `${name} has failed and is not yet fenced`,
+      node.online ? advice : remedy`${advice}, or, if ${confirm}`,
+    );
+  }
+  if (!node?.online) return warning(`${name} is not online`, 'bring it back; until then nothing can fail over to it');
+  if (node.standby) return warning(`${name} is in standby`, remedy`when the work is done, ${{ unstandby: name }}`);
+  if (!node.maintenance) return undefined;
+  return warning(`${name} is in maintenance`, remedy`when the work is done, ${{ endNodeMaintenance: name }}`);
+}

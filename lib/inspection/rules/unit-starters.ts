@@ -1,0 +1,20 @@
+import { type Finding, listText, problem } from '../../findings/finding';
+import type { Starters } from '../../host/programs/unit-starters';
+
+// Only the cluster may start its units. Anything else would run them on the passive node, or cancel a stop and get the node fenced.
+
+/** Reports what can start a site unit outside the cluster and cannot be corrected by the set-up. */
+export function foreignStarters({ name, others }: Pick<Starters, 'name' | 'others'>): Finding[] {
+  if (others.length === 0) return [];
+  return [
+    problem(
+      `${name} can be started outside the cluster by ${listText(others)}`,
+      'turn that off (systemctl disable --now), or remove the dependency and run systemctl daemon-reload; a service that needs it can be added with --unit',
+    ),
+  ];
+}
+
+/** For a unit of xcat-services or xcat-db, which is never socket-activated. */
+export function managedUnitStarters({ name, sockets, others }: Starters): Finding[] {
+  return foreignStarters({ name, others: [...sockets, ...others] });
+}

@@ -1,0 +1,50 @@
+import { listText, ok, sampleText, warning } from '../../findings/finding';
+import { onlyWhileActive, remedy } from '../../findings/remedy';
+import { NotApplicable, valueOrSkip } from '../fact';
+import { type Check, check, requireActive, settingsOrSkip } from '../questions';
+
+const reinstallCommands = {
+  debian: 'apt-get install --reinstall',
+  redHat: 'dnf reinstall',
+  suse: 'zypper install --force',
+  unknown: 'reinstall',
+} as const;
+
+const shownFiles = 3;
+
+/** What an upgrade of xCAT or of the database server leaves to do. */
+export const upgradeChecks: readonly Check[] = [
+  check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (facts) => {
+    requireActive(facts);
+    const { family, total, outdated } = valueOrSkip(facts.packagedFiles);
+    if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
+    const packages = [...new Set(outdated.map((file) => file.package))];
+    const paths = outdated.map(({ path }) => path);
+    const save = 'cp -aH /install/postscripts "$(mktemp -d /root/xcat-before.XXXXXX)"';
+    const reinstall = onlyWhileActive(`${save} && ${reinstallCommands[family]} ${packages.join(' ')}`);
+    return warning(
+      `older than the installed ${listText(packages)}: ${sampleText(paths, shownFiles)}`,
+      remedy`save any that you have edited outside /install/postscripts, then run on this node: ${reinstall}; if you use discovery, also mknb ARCH`,
+    );
+  }),
+  check('upgrade-database', "MariaDB's system tables have the version of the server", (facts) => {
+    if (settingsOrSkip(facts).database !== 'mariadb') throw new NotApplicable('the database is not MariaDB');
+    requireActive(facts);
+    const pending = valueOrSkip(facts.mariadbUpgrade);
+    if (!pending) return ok('mariadb-upgrade is not needed');
+    return warning(
+      `the server is MariaDB ${pending.server}, and its data is still that of ${pending.data}`,
+      remedy`install ${pending.server} on the other node too, then run on this node: ${{ command: pending.command }}`,
+    );
+  }),
+  check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (facts) => {
+    const packages = valueOrSkip(facts.unattended);
+    if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
+    const entries = packages.map((name) => `"${name}";`).join(' ');
+    const command = `echo 'Unattended-Upgrade::Package-Blacklist { ${entries} };' >> /etc/apt/apt.conf.d/51xcatha`;
+    return ok(
+      `unattended-upgrades may upgrade and restart ${listText(packages)}`,
+      remedy`recommended on both nodes: ${{ command }}`,
+    );
+  }),
+];

@@ -1,0 +1,142 @@
+import { type Finding, listText, mergeFindings, ok, problem, sampleText, warning } from '../../findings/finding';
+import { firstFew } from '../../host/lists';
+import { isIPv4 } from '../../host/network/ip-address';
+import { redact } from '../../ocf/secrets';
+import { engineOf } from '../../xcat/cfgloc';
+import { bootFilesText } from '../../xcat/references/boot-files';
+import { commandText } from '../../xcat/references/change';
+import { corrections, uncorrectable } from '../../xcat/references/corrections';
+import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
+import { type AttributeChange, untrustedNames } from '../../xcat/tables';
+import { valueIfKnown, valueOrSkip } from '../fact';
+import type { Tables } from '../facts/xcat';
+import { type Check, check, type Facts, requireActive, requireTables, settingsOrSkip } from '../questions';
+
+/** A finding names only this many rows, since a table may have thousands. */
+const shownRows = 5;
+
+const setUpAgain = 'run xcatha-setup on this node again: it corrects tables and boot files without nodeset';
+
+/** Checks of xCAT itself, and of the attributes that must name the virtual address. */
+export const xcatChecks: readonly Check[] = [
+  check('xcat-installed', 'xCAT is installed and configured', ({ missingOfXcat, versions }) => {
+    if (missingOfXcat.length > 0)
+      return problem(missingOfXcat.join('; '), 'install the version that the other node has');
+    return ok('known' in versions ? `version ${versions.known.xcatVersion}` : versions.why);
+  }),
+  check('xcatd-answers', 'xcatd answers, on the right database', (facts) => {
+    requireActive(facts);
+    if (!('known' in facts.xcatd))
+      return problem(facts.xcatd.why, 'docs/exit-reasons.md, xcat-services; crm_mon -1rf says what the cluster does');
+    const { engine, host } = facts.xcatd.known;
+    const { database } = settingsOrSkip(facts);
+    if (engineOf(engine) === database) return flowControlFinding(facts) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
+    return problem(
+      `xcatd works on ${engine}, the group says ${database}`,
+      'check /etc/xcat/cfgloc: this is not the right data',
+    );
+  }),
+  check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (facts) =>
+    mergeFindings(attributesFinding(facts), uncorrectableFinding(facts), oneHostFinding(facts)),
+  ),
+  check('boot-files', 'no boot or installation file names a single host', (facts) => {
+    requireTables(facts);
+    const files = valueOrSkip(facts.bootFiles);
+    if (files.length === 0) return ok('none does');
+    return warning(
+      `after a failover, nodes cannot boot from ${bootFilesText(files, valueOrSkip(facts.tables))}`,
+      setUpAgain,
+    );
+  }),
+  check('dead-addresses', 'no table or file names a former address of the management node', (facts) => {
+    requireTables(facts);
+    const findings = valueOrSkip(facts.deadAddresses).map(({ ip, namedBy }) =>
+      warning(
+        `no host has ${ip}, which is named by ${sampleText(namedBy)}`,
+        `add it with xcatha-setup --extra-vip ${ip},INTERFACE; xcatha-setup retire --extra-vip ${ip} then replaces it everywhere`,
+      ),
+    );
+    return mergeFindings(ok('none does'), ...findings);
+  }),
+  check('site-domain', 'site.domain is set', (facts) => {
+    const domain = tablesOrSkip(facts).site.find(({ key }) => key === 'domain')?.value;
+    if (domain) return ok(domain);
+    return warning(
+      'site.domain is not set',
+      'without it there is no DNS of xCAT, and named is left alone: chdef -t site domain=DOMAIN',
+    );
+  }),
+  check('policy-trust', 'both nodes and the management node are trusted', (facts) => {
+    const { hostname } = settingsOrSkip(facts);
+    const names = [
+      ...(valueIfKnown(facts.cluster)?.clusterNodes ?? []),
+      ...(hostname ? [hostname.split('.')[0] ?? hostname] : []),
+    ];
+    const missing = untrustedNames(tablesOrSkip(facts).policy, names);
+    if (missing.length === 0) return ok(names.join(', '));
+    return warning(
+      `no policy rule trusts ${listText(missing)}`,
+      'run xcatha-setup on this node again: it adds the rules',
+    );
+  }),
+];
+
+/**
+ * Checks the attributes that must name a virtual address. With `only`, it checks just those selected, and ignores unset ones in noderes.
+ */
+export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) => boolean): Finding {
+  const { ip } = settingsOrSkip(facts);
+  const all = corrections(tablesOrSkip(facts), valueOrSkip(facts.addressing));
+  const wrong = only ? all.filter((one) => only(one) && (one.table !== 'noderes' || one.found !== '')) : all;
+  if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
+  const isNeeded = ({ table, attribute }: AttributeChange) =>
+    table === 'site' || (table === 'networks' && attribute === 'tftpserver');
+  const byHand = wrong.length > shownRows ? '' : `; for the tables alone: ${wrong.map(commandText).join('; ')}`;
+  const evidence = firstFew(wrong.map(wrongText), shownRows);
+  return (wrong.some(isNeeded) ? problem : warning)(evidence, `${setUpAgain}${byHand}`);
+}
+
+function flowControlFinding(facts: Facts): Finding | undefined {
+  const addresses = valueIfKnown(facts.misanswered) ?? [];
+  if (addresses.length === 0) return undefined;
+  return warning(
+    `xcatd answers flow control requests to ${listText(addresses)} from another address, so booting nodes hang`,
+    'an nftables rule is missing, which the next start of the address adds: install nftables on both nodes, and move the management node',
+  );
+}
+
+function uncorrectableFinding(facts: Facts): Finding | undefined {
+  const found = uncorrectable(tablesOrSkip(facts), valueOrSkip(facts.addressing));
+  if (found.length === 0) return undefined;
+  return warning(
+    `${firstFew(found, shownRows)}, in a network without a virtual address`,
+    'add one: run xcatha-setup on this node again, with --extra-vip',
+  );
+}
+
+function oneHostFinding(facts: Facts): Finding | undefined {
+  const placement = valueIfKnown(facts.placement);
+  if (!placement) return undefined;
+  const found = oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
+  return found.length === 0 ? undefined : warning(firstFew(found, shownRows), oneHostAdvice);
+}
+
+/** Like attributesFinding, for one attribute of the site table. If it is correct, the evidence is its value. */
+export function siteFinding(facts: Facts, name: string): Finding {
+  const finding = attributesFinding(facts, ({ table, attribute }) => table === 'site' && attribute === name);
+  if (finding.severity !== 'ok') return finding;
+  return ok(tablesOrSkip(facts).site.find(({ key }) => key === name)?.value || 'not set');
+}
+
+/** Returns xCAT's tables. @throws NotApplicable unless this node is active; Error if xcatd did not return them. */
+function tablesOrSkip(facts: Facts): Tables {
+  requireActive(facts);
+  return valueOrSkip(facts.tables);
+}
+
+function wrongText({ table, object, attribute, found, wanted }: AttributeChange): string {
+  const where = table === 'site' ? 'site' : `${table} ${object}`;
+  const kind = attribute === 'master' && !isIPv4(found) ? ', which is no address' : '';
+  const why = attribute === 'conserver' ? " (with goconserver, rcons asks for root's password)" : '';
+  return `${where}: ${attribute} is ${redact(found) || 'empty'}${kind}, expected ${redact(wanted) || 'empty'}${why}`;
+}

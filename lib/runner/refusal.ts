@@ -1,0 +1,35 @@
+import { type Finding, findingMessage } from '../findings/finding';
+
+/** The set-up cannot begin: nothing was changed. Each problem says what is wrong and what to do. */
+export class Refusal extends Error {
+  readonly problems: readonly string[];
+
+  constructor(reasons: readonly (Finding | string)[]) {
+    const problems = reasons.map((reason) => (typeof reason === 'string' ? reason : findingMessage(reason)));
+    super(problems.join('; '));
+    this.problems = problems;
+    this.name = 'Refusal';
+  }
+}
+
+/** The only problem is that xCAT is not installed on this node. */
+export class XcatMissing extends Refusal {}
+
+/** A step failed, and the run was rolled back except for the leftovers. */
+export class SetupFailure extends Error {
+  constructor(
+    message: string,
+    readonly leftovers: readonly string[],
+  ) {
+    super(message);
+    this.name = 'SetupFailure';
+  }
+}
+
+/** The administrator interrupted the run. Its completed steps remain, to be resumed or rolled back. */
+export class Interrupted extends Error {
+  constructor(readonly doneSteps: readonly string[]) {
+    super('interrupted');
+    this.name = 'Interrupted';
+  }
+}

@@ -1,0 +1,59 @@
+import type { RemovalContext, SetupContext } from '../runner/step';
+import { copiedBackFile, manifestFile } from '../xcat/records/manifest';
+import { nodeRecordFile } from '../xcat/records/node-record';
+import { existsOnStorage, moveTree, removeRecord } from './copy';
+
+/** The nodes that are to be set up, and have not been; this node counts as joined. */
+export function notJoined({ nodes, clusterNodes, records, node }: SetupContext): string[] {
+  const joined = [node, ...records.map((record) => record.node)];
+  return (nodes ?? clusterNodes).filter((name) => !joined.includes(name));
+}
+
+/** The nodes that the group may run on after this run. The active node is one of them even if its record is lost. */
+export function allowedNodes(context: SetupContext): string[] {
+  if (staysStopped(context)) return [];
+  const missing = notJoined(context).filter((name) => name !== context.activeOn);
+  return (context.nodes ?? context.clusterNodes).filter((name) => !missing.includes(name));
+}
+
+/** Whether the group may run on no node yet. */
+export function isUnstarted({ registered, banned, clusterNodes }: SetupContext): boolean {
+  return !registered || clusterNodes.every((name) => banned.includes(name));
+}
+
+/**
+ * Whether the group waits for the last node. With --device and --after, the administrator may move the storage to each node for its set-up,
+ * and must not find it in use by the cluster.
+ */
+export function staysStopped(context: SetupContext): boolean {
+  const { options, after, filesystem } = context;
+  const mayBeMoved = options.drbd === undefined && (after ?? filesystem) !== undefined;
+  return mayBeMoved && !options.serveAtOnce && isUnstarted(context) && notJoined(context).length > 0;
+}
+
+/**
+ * The other nodes that could not run what the registration would add. Release 3e3a6b7 knows neither xcat-network nor the arbiter, and
+ * recorded no accounts. A node shows that it has been upgraded by running the set-up again.
+ */
+export function outdatedNodes({ records, node, addsLaterResources }: SetupContext): string[] {
+  const others = addsLaterResources ? records.filter((record) => record.node !== node) : [];
+  return others.filter(({ accounts }) => accounts === undefined).map((record) => record.node);
+}
+
+/** Returns a message that names the outdated nodes, or undefined if there are none. */
+export function outdatedText(context: SetupContext): string | undefined {
+  const names = outdatedNodes(context).join(', ');
+  const advice = 'upgrade xcatha there, then run xcatha-setup there';
+  return names ? `registration waits for: ${names}, last set up with an older xcatha; ${advice}` : undefined;
+}
+
+/** Performs the part of leaving that needs the shared directory. Returns whether that has ended the data set. */
+export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {
+  const { directory, node, manifest, takesData, hold } = context;
+  if (context.withoutStorage) return false;
+  await removeRecord(nodeRecordFile(directory, node).path);
+  const ends = takesData && manifest !== undefined && (await existsOnStorage(directory, manifestFile(directory).path));
+  if (ends) await moveTree(manifestFile(directory).path, copiedBackFile(directory).path);
+  if (takesData) await hold.release();
+  return ends;
+}

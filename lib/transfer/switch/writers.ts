@@ -1,0 +1,66 @@
+import { sampleText } from '../../findings/finding';
+import { loggerUnits } from '../../host/programs/loggers';
+import { callers, type Writer, writersOf } from '../../host/programs/writers';
+import { bootUnits, runningServices } from '../../local-services';
+import { Deadline, waitUntil } from '../../ocf/deadline';
+import type { SetupContext, StepIo } from '../../runner/step';
+
+// A path is not switched while a process has a file open for writing in it, or its working directory there: it would go on writing to the
+// side that is no longer used. The plan refuses such a process, and the run waits for one that has come since.
+
+/** How long to wait: for a plan, while services are stopped, while they run, and before giving up a finished first copy. */
+export const patienceMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
+
+export type Services = Pick<SetupContext, 'units' | 'database'>;
+export type WaitIo = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
+
+/** The writers in these paths. The shell that has started this command cannot leave while we wait, so it does not count. */
+export function otherWriters(paths: readonly string[]): Writer[] {
+  const own = callers();
+  return writersOf(paths).filter(({ pid, link }) => !(link === 'cwd' && own.has(pid)));
+}
+
+/** Those of them that xcatha-setup does not stop by itself. xcatd and its TFTP server may have been started without systemd. */
+export function foreignWriters(paths: readonly string[], { units, database }: Services): Writer[] {
+  const own = [...units.map(({ name }) => name), ...loggerUnits, ...bootUnits(database), ...runningServices(database)];
+  return otherWriters(paths).filter(({ program, unit = '' }) => !own.includes(unit) && !/^xcatd|tftpd/.test(program));
+}
+
+/** Waits until `find` returns no writer, and names them meanwhile. Returns those that stay. */
+export async function awaitWriters(find: () => Writer[], limitMs: number, io?: WaitIo): Promise<Writer[]> {
+  let writers: Writer[] = [];
+  let shown = '';
+  const isOver = () => {
+    writers = find();
+    if (writers.length === 0 || io?.stop?.aborted) return true;
+    if (shown !== writersText(writers)) io?.progress(`waiting up to ${limitMs / 1000} s: ${writersText(writers)}`);
+    shown = writersText(writers);
+    return false;
+  };
+  await waitUntil(isOver, Deadline.in(limitMs), 250);
+  return writers;
+}
+
+/** @throws Error that names the writers that stay. */
+export async function requireNoWriters(find: () => Writer[], limitMs: number, io: WaitIo): Promise<void> {
+  const writers = await awaitWriters(find, limitMs, io);
+  if (writers.length > 0) throw new Error(refusalText(writers));
+}
+
+/** The problem for a plan, if foreign writers stay in these paths. */
+export async function writerProblems(
+  paths: readonly string[],
+  services: Services,
+  find = foreignWriters,
+): Promise<string[]> {
+  const writers = await awaitWriters(() => find(paths, services), patienceMs.plan);
+  return writers.length > 0 ? [refusalText(writers)] : [];
+}
+
+function refusalText(writers: readonly Writer[]): string {
+  return `${writersText(writers)}, and its writes would be lost: let it finish, end it, or leave that directory`;
+}
+
+export function writersText(writers: readonly Writer[]): string {
+  return sampleText(writers.map(({ program, pid, place }) => `${program} (${pid}) uses ${place}`));
+}

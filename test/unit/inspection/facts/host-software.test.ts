@@ -1,0 +1,156 @@
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
+import { test } from 'tap';
+import { pendingUpgrade } from '../../../../lib/database/mariadb/server';
+import { remedyLines } from '../../../../lib/findings/remedy';
+import { upgradedUnattended } from '../../../../lib/host/packages';
+import { selinuxState } from '../../../../lib/host/selinux';
+import { packagedFileFacts } from '../../../../lib/inspection/facts/packaged-files';
+import { missingKeaDdns } from '../../../../lib/inspection/facts/services';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { noLog } from '../../../../lib/ocf/log';
+import { firewallCheck } from '../../../../lib/readiness/firewall';
+import { installedServices, missingServices, packagesText } from '../../../../lib/services/required/required-services';
+import { machine, type Program } from '../../agents/machine';
+import { checked, goodFacts, networkdLink, passiveFacts } from '../../check/samples';
+
+const soon = () => Deadline.in(60_000);
+
+test('the SELinux mode is determined for now and for the next boot', async (t) => {
+  const enforce = '/sys/fs/selinux/enforce';
+  const config = '/etc/selinux/config';
+  const cases: readonly [files: Record<string, string>, isEnforcing: boolean, atBoot?: string][] = [
+    [{}, false],
+    [{ [config]: 'SELINUX=enforcing\n' }, false],
+    [{ [enforce]: '1', [config]: 'SELINUX=disabled\n' }, true],
+    [{ [enforce]: '0', [config]: '# SELINUX=enforcing\nSELINUX=permissive\nSELINUXTYPE=targeted\n' }, false],
+    [{ [enforce]: '0', [config]: 'SELINUX=Enforcing\r\n' }, false, 'configuration'],
+    [{ [enforce]: '0', [config]: 'SELINUX=enforcing\n', '/proc/cmdline': 'ro enforcing=0\n' }, false],
+    [{ [enforce]: '1', [config]: 'SELINUX=permissive\n', '/proc/cmdline': 'enforcing=1 ro\n' }, true, 'kernel'],
+  ];
+  for (const [index, [files, isEnforcing, atBoot]] of cases.entries()) {
+    await t.test(`case ${index}`, async (t) => {
+      machine(t, { files });
+      t.strictSame(selinuxState(), { isEnforcing, atBoot });
+    });
+  }
+});
+
+const built = 1_700_000_000;
+const digest = (kind: string, data: string | Buffer) => createHash(kind).update(data).digest('hex');
+const perFile =
+  (word: (path: string) => string): Program =>
+  (args) => {
+    const paths = args.filter((path) => path.startsWith('/') && existsSync(path));
+    return paths.map((path) => `${word(path)} ${path}\n`).join('');
+  };
+const fileTools = {
+  stat: perFile((path) => String(statSync(path).mtimeMs / 1000)),
+  md5sum: perFile((path) => digest('md5', readFileSync(path))),
+  sha256sum: perFile((path) => digest('sha256', readFileSync(path))),
+};
+/** Every file has the text "new" in its package. */
+const packaged = [
+  { path: '/install/postscripts/current', package: 'xcat', text: 'new', modified: built - 9 },
+  { path: '/install/postscripts/edited', package: 'xcat', text: 'own', modified: built + 9 },
+  { path: '/install/postscripts/old one', package: 'xcat', text: 'old', modified: built - 9 },
+  { path: '/install/postscripts/added', package: 'xcat' },
+  { path: '/opt/xcat/not-shared', package: 'xcat', text: 'old', modified: built - 9 },
+  { path: '/tftpboot/deleted', package: 'xnba-undi' },
+];
+const onDisk = Object.fromEntries(packaged.flatMap(({ path, text }) => (text ? [[path, text]] : [])));
+
+async function outdatedFiles(family: 'debian' | 'redHat'): Promise<string[]> {
+  for (const { path, modified } of packaged) if (modified) utimesSync(path, modified, modified);
+  return (await packagedFileFacts('/shared', soon(), family)).outdated.map((file) => `${file.package} ${file.path}`);
+}
+
+const outdated = ['xcat /install/postscripts/old one', 'xcat /install/postscripts/added'];
+
+test("files older than their deb package are found, and the site's own changes are not", async (t) => {
+  const list = (name: string) =>
+    packaged
+      .flatMap((file) => (file.package === name ? `${digest('md5', 'new')}  ${file.path.slice(1)}\n` : []))
+      .join('');
+  const lists = {
+    '/var/lib/dpkg/info/xcat:amd64.md5sums': list('xcat'),
+    '/var/lib/dpkg/info/xnba-undi.md5sums': list('xnba-undi'),
+    '/var/lib/dpkg/info/other.md5sums': list('xcat'),
+  };
+  machine(t, { files: { ...onDisk, ...lists }, programs: fileTools });
+  for (const path of Object.keys(lists)) utimesSync(path, built, built);
+  t.strictSame(await outdatedFiles('debian'), outdated);
+});
+
+test("files older than their rpm package are found, and the site's own changes are not", async (t) => {
+  const lines = packaged.map((file) => `${file.package} ${built} ${digest('sha256', 'new')} ${file.path}\n`);
+  const rpm: Program = (args) =>
+    args.includes('--all') ? 'bash\nxcat\nxnba-undi\n' : `xcat ${built}  /install/postscripts\n${lines.join('')}`;
+  const files = { ...onDisk, '/usr/bin/rpm': '' };
+  machine(t, { files, programs: { ...fileTools, rpm } });
+  t.strictSame(await outdatedFiles('redHat'), outdated);
+});
+
+test('mariadb-upgrade is due after a new series, not after a new patch level', async (t) => {
+  let server = '10.11.9';
+  const files = { '/data/mysql_upgrade_info': '10.11.6-MariaDB', '/usr/bin/mariadb-upgrade': '' };
+  machine(t, { files, programs: { mariadbd: () => `mariadbd  Ver ${server}-MariaDB for Linux` } });
+  const context = { deadline: soon(), log: noLog, statementTimeoutMs: 5000 };
+  t.equal(await pendingUpgrade('/data', context), undefined);
+  server = '11.4.2';
+  t.strictSame(await pendingUpgrade('/data', context), { server: '11.4', data: '10.11', command: 'mariadb-upgrade' });
+  t.equal(await pendingUpgrade('/other', context), undefined, 'data without mysql_upgrade_info');
+});
+
+test("MariaDB's version is also found where Enterprise Linux 8 has the server", async (t) => {
+  const files = { '/data/mysql_upgrade_info': '5.5.68-MariaDB' };
+  machine(t, { files, programs: { '/usr/libexec/mysqld': () => 'mysqld  Ver 10.3.39-MariaDB for Linux' } });
+  t.match(await pendingUpgrade('/data', { deadline: soon(), log: noLog, statementTimeoutMs: 5000 }), {
+    server: '10.3',
+  });
+});
+
+test("Kea's DDNS package is reported as missing only if the site needs it", async (t) => {
+  let site = '"dhcpbackend","kea",,\n"dnshandler","ddns",,\n';
+  const mn1 = machine(t, {
+    units: { xcatd: { processes: ['xcatd: SSL listener'] }, 'kea-dhcp4-server': { processes: ['kea-dhcp4'] } },
+    programs: { tabdump: () => `#key,value,comments,disable\n${site}` },
+  });
+  mn1.systemd.systemctl(['start', 'xcatd'], '');
+  t.equal(await missingKeaDdns(soon()), 'kea-dhcp-ddns-server');
+  for (site of ['"dnshandler","ddns",,\n', '"dhcpbackend","kea",,\n"dnshandler","ddns",,"1"\n'])
+    await t.rejects(missingKeaDdns(soon()), /does not use Kea with DDNS/);
+  const running = ['kea-dhcp4-server', 'kea-dhcp-ddns-server'].map((unit) => ({ name: 'dhcpd', unit }) as const);
+  t.equal(
+    packagesText(missingServices(running, ['dhcpd'], installedServices())),
+    'package kea-dhcp-ddns-server (service dhcpd)',
+    'a passive node goes by what the active one runs',
+  );
+});
+
+test('packages that unattended-upgrades may upgrade are listed, unless they are blacklisted', async (t) => {
+  let dump = 'APT::Periodic::Unattended-Upgrade "0";\n';
+  machine(t, { files: { '/usr/bin/unattended-upgrade': '' }, programs: { 'apt-config': () => dump } });
+  const packages = ['corosync', 'pacemaker', 'mariadb'];
+  t.strictSame(await upgradedUnattended(packages, soon()), []);
+  const list = 'Unattended-Upgrade::Package-Blacklist';
+  dump = `APT::Periodic::Unattended-Upgrade "1";\n${list} "";\n${list}:: "coro";\n${list}:: "mariadb-server.*";\n`;
+  t.strictSame(await upgradedUnattended(packages, soon()), ['pacemaker']);
+});
+
+test('each command that opens the firewall has a line of its own, below the first line of the advice', async (t) => {
+  const blocked = [{ protocol: 'udp', port: 53, service: 'named' }] as const;
+  const firewalld = { known: { nic: 'eth0', zone: 'public', blocked, commands: ['firewall-cmd a', 'firewall-cmd b'] } };
+  const { remedy } = firewallCheck.judge({ firewalld });
+  t.strictSame(remedyLines(remedy), ['open them:', '  firewall-cmd a', '  firewall-cmd b']);
+});
+
+test('upgrade-unattended and vip-kept are ok when no action is required', async (t) => {
+  const result = (facts: Parameters<typeof checked>[0], id: string) => checked(facts).find((one) => one.id === id);
+  t.match(result(await goodFacts({ unattended: { known: ['pacemaker'] } }), 'upgrade-unattended'), {
+    state: 'ok',
+    advice: /Package-Blacklist \{ "pacemaker"; \};/,
+  });
+  const passive = await passiveFacts({ networkdLinks: { known: [{ ...networkdLink, keeps: false }] } });
+  t.match(result(passive, 'vip-kept'), { state: 'ok', evidence: /when it starts/ });
+});

@@ -1,0 +1,97 @@
+import { type Test, test } from 'tap';
+import * as requests from '../../../../lib/host/network/service-requests';
+import { startUnit } from '../../../../lib/host/programs/units';
+import type * as Resolving from '../../../../lib/inspection/facts/resolving';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { unknownSite } from '../../../../lib/xcat/client';
+import { machine } from '../../agents/machine';
+
+const ip = '10.0.0.100';
+const site = { ...unknownSite, master: ip, domain: 'xl.test' };
+const soon = () => Deadline.in(60_000);
+
+interface Host {
+  readonly options?: string;
+  readonly address?: string;
+  readonly files?: Record<string, string>;
+}
+
+/** A host whose named forwards to 127.0.1.1. A dnsmasq runs, and happens to send each query to the site's name server. */
+function withDnsmasq(t: Test, { options = '', address = '127.0.1.1', files }: Host) {
+  const resolving = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
+    '../../../../lib/host/network/service-requests': {
+      ...requests,
+      primaryServerOf: async (_zone: string, server = ip) => (server === ip ? 'mn.xl.test' : undefined),
+    },
+  });
+  machine(t, {
+    files: {
+      '/etc/named.conf': 'options { forwarders { 10.0.0.53; 127.0.1.1; }; };\n',
+      '/etc/resolv.conf': `nameserver ${ip}\nnameserver 127.0.1.1\n`,
+      '/etc/dnsmasq.conf': '#no-resolv\n#resolv-file=\nserver=10.0.0.53\n',
+      '/proc/70/comm': 'dnsmasq\n',
+      '/proc/70/cmdline': `/usr/sbin/dnsmasq -k ${options}`.replaceAll(' ', '\0'),
+      ...files,
+    },
+    units: { xcatd: { processes: ['xcatd: SSL listener'] } },
+    programs: {
+      ss: () => `udp UNCONN 0 0 ${address}:53 0.0.0.0:* users:(("dnsmasq",pid=70,fd=4))\n`,
+      tabdump: () => '#key,value,comments,disable\n"forwarders","10.0.0.53,127.0.1.1",,\n',
+    },
+  });
+  return resolving;
+}
+
+const hosts: readonly [title: string, host: Host, loops: boolean][] = [
+  ['as packaged', {}, true],
+  ['on all addresses', { address: '0.0.0.0' }, true],
+  ['told to read that file', { options: '--resolv-file=/etc/resolv.conf' }, true],
+  ['of NetworkManager', { options: '--no-resolv --bind-interfaces' }, false],
+  ['with resolvconf', { options: '-r /run/dnsmasq/resolv.conf' }, false],
+  ['after the advice', { files: { '/etc/dnsmasq.conf': 'no-resolv\nserver=10.0.0.53\n' } }, false],
+  ['with a file of its own', { files: { '/etc/dnsmasq.d/site': 'resolv-file=/etc/resolv.site\n' } }, false],
+  ['of libvirt', { address: '192.168.122.1' }, false],
+];
+
+for (const [title, host, loops] of hosts) {
+  test(`a dnsmasq ${title} ${loops ? 'leads' : 'does not lead'} back to named`, async (t) => {
+    const { loopWarnings, resolvingFacts } = withDnsmasq(t, host);
+    t.strictSame((await resolvingFacts(ip, site, [], soon()))?.loops, loops ? ['127.0.1.1'] : []);
+    t.equal((await loopWarnings(site, true, soon())).length, Number(loops));
+  });
+}
+
+test('no DNS loop is reported while resolv.conf lacks the virtual address', async (t) => {
+  const { resolvingFacts } = withDnsmasq(t, { files: { '/etc/resolv.conf': 'nameserver 127.0.1.1\n' } });
+  t.strictSame((await resolvingFacts(ip, site, [], soon()))?.loops, []);
+});
+
+/** Queries are answered in this order, and not at all afterwards. */
+function withAnswers(t: Test, ...answers: (string | undefined)[]) {
+  machine(t, { files: { '/etc/named.conf': '' } });
+  return t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
+    '../../../../lib/host/network/service-requests': { ...requests, primaryServerOf: async () => answers.shift() },
+  }).resolvingFacts;
+}
+
+test('a resolver that gives no answer is at fault while named answers', async (t) => {
+  const resolvingFacts = withAnswers(t, 'mn.xl.test', undefined, 'mn.xl.test');
+  t.equal((await resolvingFacts(ip, site, [], soon()))?.reachesNamed, false);
+});
+
+test('it is not blamed if named no longer answers either', async (t) => {
+  await t.rejects(withAnswers(t, 'mn.xl.test')(ip, site, [], soon()), { id: 'timeout' });
+});
+
+test('silence means that no name server runs only if there was time to wait', async (t) => {
+  const resolvingFacts = withAnswers(t);
+  t.equal(await resolvingFacts(ip, site, [], soon()), undefined);
+  await t.rejects(resolvingFacts(ip, site, [], Deadline.in(0)), { id: 'timeout' });
+});
+
+test('the plan reads site.forwarders if named.conf will be generated', async (t) => {
+  const { loopWarnings } = withDnsmasq(t, { files: { '/etc/named.conf': '' } });
+  await startUnit('xcatd', soon());
+  t.match(await loopWarnings(site, false, soon()), [/dnsmasq at 127\.0\.1\.1.*no-resolv/]);
+  t.strictSame(await loopWarnings({ ...site, externalDns: true }, false, soon()), []);
+});

@@ -1,0 +1,108 @@
+import { inflateSync } from 'node:zlib';
+import { type Test, test } from 'tap';
+import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf } from '../../../../lib/runner/relay/encryption';
+
+const own = 'xcatha-relay-mn2-message';
+
+/** The channel on a cluster of mn1 and mn2 whose time passes only in sleeps. */
+function cluster(t: Test) {
+  const properties = new Map<string, string>();
+  const attributes = new Map<string, string>();
+  const written: string[] = [];
+  let now = 0;
+  const until = (end: number) => ({
+    passed: () => now >= end,
+    within: (ms: number) => until(Math.min(end, now + ms)),
+    async sleep(ms: number) {
+      await new Promise(setImmediate);
+      now += ms;
+    },
+  });
+  const answer = (program: string, words: string[], input = '') => {
+    const option = (flag: string) => new RegExp(`${flag}[ =](\\S+)`).exec(words.join(' '))?.[1] ?? '';
+    if (program === 'crm_attribute')
+      return option('--type') === 'crm_config' ? properties.get(option('--name')) : attributes.get(option('--node'));
+    if (program === 'attrd_updater' && option('--update')) attributes.set(option('--node'), option('--update'));
+    if (program === 'attrd_updater')
+      return [...attributes].map(([node, text]) => ` host="${node}" value="${text}"`).join('\n');
+    if (words.includes('--delete')) properties.delete(`${/id="(.*)"/.exec(words.join())?.[1]}-message`);
+    for (const [, name = '', value = ''] of input.matchAll(/name="(.*?)" value="(.*?)"/g)) {
+      properties.set(name, value);
+      written.push(value);
+    }
+    return '';
+  };
+  const run = async (program: string, words: string[], options?: { input?: string }) => {
+    const stdout = answer(program, words, options?.input);
+    return { code: stdout === undefined ? 105 : 0, stdout: stdout ?? '' };
+  };
+  const channel = t.mockRequire('../../../../lib/runner/relay/channel', {
+    '../../../../lib/ocf/deadline': { Deadline: { in: (ms: number) => until(now + ms) } },
+    '../../../../lib/pacemaker/corosync': { corosyncNodes: () => [{ name: 'mn1' }, { name: 'mn2' }] },
+    '../../../../lib/host/programs/run': { run, runOk: run },
+  });
+  /** Calls sendRequest, and waits until the request is in the cluster. */
+  const send = async (request: object) => {
+    const answered: Promise<unknown> = channel.sendRequest('mn2', request);
+    while (!properties.has(own)) await new Promise(setImmediate);
+    return { answered };
+  };
+  return { ...channel, send, properties, attributes, written };
+}
+
+test('only the asking process can read the answer, and nothing stays in the cluster', async (t) => {
+  const { send, serveRequests, properties, written } = cluster(t);
+  const { answered } = await send({ name: 'look' });
+  await serveRequests(async (node: string, request: object) => ({ node, request, key: 'private' }));
+  t.same(await answered, { node: 'mn2', request: { name: 'look' }, key: 'private' });
+  t.equal(properties.size, 0);
+  t.match(written, [/^request\./, /^answer\./]);
+  for (const part of written[1].split('.').slice(1)) t.throws(() => inflateSync(Buffer.from(part, 'base64url')));
+});
+
+test('an error on the active node reaches the asking one', async (t) => {
+  const { send, serveRequests } = cluster(t);
+  const refused = t.rejects((await send({})).answered, /^on the active node: disk full$/);
+  await serveRequests(() => Promise.reject(new Error('disk full')));
+  await refused;
+});
+
+test('without an answer the request is withdrawn', async (t) => {
+  const { sendRequest, properties } = cluster(t);
+  await t.rejects(sendRequest('mn2', {}), /no answer from the active node/);
+  t.equal(properties.size, 0);
+});
+
+test('a request in the node attribute, which no ACL protects, only gets the advice to upgrade', async (t) => {
+  const { serveRequests, attributes } = cluster(t);
+  const keys = newKeys();
+  attributes.set('mn2', messageText('request', [keys.getPublicKey(), pack({ name: 'look', details: {} })]));
+  await serveRequests(async () => 'the host keys');
+  t.strictSame(decrypt(keys, partsOf(attributes.get('mn2'), 'answer') ?? []), {
+    error: 'its xcatha is newer: install the same release on mn2, and run the command again',
+  });
+});
+
+test('an answer in the node attribute is ignored', async (t) => {
+  const { send, properties, attributes } = cluster(t);
+  const { answered } = await send({ name: 'look' });
+  const [key] = partsOf(properties.get(own), 'request') as [Buffer];
+  attributes.set('mn2', messageText('answer', encrypterFor(key)({ value: 'other keys' })));
+  await t.rejects(answered, /no answer from the active node/);
+});
+
+test('damaged messages, and the answer to a killed run, are ignored and deleted', async (t) => {
+  const { serveRequests, properties } = cluster(t);
+  const key = newKeys().getPublicKey();
+  const handled: unknown[] = [];
+  for (const parts of [
+    [],
+    [Buffer.from('no key'), pack({})],
+    [key, Buffer.from('x')],
+    [key, pack(['x'.repeat(5e6)])],
+  ]) {
+    properties.set(own, messageText('request', parts));
+    for (const _run of [1, 2]) await serveRequests(async (_node: string, request: unknown) => handled.push(request));
+    t.strictSame([handled, properties.size], [[], 0]);
+  }
+});

@@ -1,0 +1,34 @@
+import { test } from 'tap';
+import { otherWriters, requireNoWriters, writerProblems } from '../../../../lib/transfer/switch/writers';
+import { startWriter, switchedPath, withoutWaiting } from './support';
+
+for (const [title, script, place] of [
+  ['a download', 'exec 3>install/iso', '/iso'],
+  ['a shell inside', 'cd install', ''],
+] as const) {
+  test(`${title} is refused by the plan, and waited for by the run`, async (t) => {
+    const { top, path, io } = switchedPath(t);
+    withoutWaiting(t);
+    const { pid, finish } = await startWriter(t, top, script);
+    const named = `sh (${pid}) uses ${path}${place}`;
+    const find = () => otherWriters([path]);
+    t.match(await writerProblems([path], { units: [], database: 'sqlite' }), [named]);
+    await t.rejects(requireNoWriters(find, 0, io), { message: named });
+    const progress = t.captureFn(finish);
+    await requireNoWriters(find, 120_000, { progress });
+    t.match(progress.args(), [[named]]);
+  });
+}
+
+test('a reader does not hinder a switch', async (t) => {
+  const { top, path } = switchedPath(t);
+  await startWriter(t, top, ': >install/iso; exec 3<install/iso');
+  t.strictSame(otherWriters([path]), []);
+});
+
+test("the command's own shell and pipeline do not hinder a switch, but that shell's background job does", async (t) => {
+  const { path, shell } = switchedPath(t);
+  const module = require.resolve('../../../../lib/transfer/switch/writers');
+  const script = `require("${module}").otherWriters([process.cwd()]).map((one) => one.program).join()`;
+  t.equal(shell(`sleep 600 & '${process.execPath}' -p '${script}' | cat | cat; kill $!`, path), 'sleep\n');
+});
