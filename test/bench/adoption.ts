@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '../cluster/client';
-import type { EngineName } from '../cluster/engine';
-import { liveIn, machines, underVirtualAddress } from '../cluster/lived-in';
-import { Site } from '../cluster/site';
+import { Client } from '../cluster/clients/client';
+import { liveIn, machines, underVirtualAddress } from '../cluster/sites/hand-edited';
+import type { EngineName } from '../cluster/support/databases';
+import { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
 import { moveToDatabaseServer } from '../lab/xcat-database';

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type EngineName, engineNames } from '../cluster/engine';
-import { LoopDisk } from '../cluster/loop-disk';
-import { Site } from '../cluster/site';
+import { type EngineName, engineNames } from '../cluster/support/databases';
+import { LoopDisk } from '../cluster/support/loop-disk';
+import { Site } from '../cluster/support/site';
 import { onInterrupt } from '../lab/interrupt';
 import { projectRoot } from '../lab/paths';
 import { type Adoption, adopters, adoptionReport, measureAdoption } from './adoption';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { waitIdle } from './idle';
 
 // Changes the settings of a running cluster, so that one pair serves for all series.

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import type { KnownName } from './watch';
 

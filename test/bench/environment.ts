@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { projectRoot } from '../lab/paths';
 
 /** The commit of this tree, for a report. */

@@ -1,6 +1,6 @@
 import { flushHookFile } from '../../lib/services/xcatd/flush-hook';
-import { defineImage, image } from '../cluster/netboot';
-import type { Site } from '../cluster/site';
+import { defineImage, image } from '../cluster/sites/diskless-image';
+import type { Site } from '../cluster/support/site';
 import { defineComputeNodes } from './compute-nodes';
 import { markdownTable } from './markdown';
 import { median } from './ratio';

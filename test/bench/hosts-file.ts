@@ -1,4 +1,4 @@
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { defineComputeNodes } from './compute-nodes';
 import { whereStarted } from './groups';
 import { computeNodes, hostsFileReport, type Report } from './results';

@@ -1,4 +1,4 @@
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { waitUntil } from '../lab/processes';
 
 /** Whether the DC has no transition in progress. `crm_resource --wait` would run the scheduler again and again to find out. */

@@ -1,5 +1,5 @@
 import { network, services } from '../../lib/cluster/configuration/resources';
-import type { Engine } from '../cluster/engine';
+import type { Engine } from '../cluster/support/databases';
 
 /** One call of an agent's monitor, as pacemaker-execd makes it. */
 export interface Call {
@@ -58,7 +58,7 @@ const stockDatabases: Readonly<
   },
 };
 
-/** All of them, for a management node that is up as test/cluster/site.ts sets it up. */
+/** All of them, for a management node that is up as test/cluster/support/site.ts sets it up. */
 export function pairs(node: string, directory: string, engine: Engine): Pair[] {
   const address = { ip: '10.88.0.100', nic: 'eth0', cidr_netmask: '24' };
   const links = stockLinks(directory);

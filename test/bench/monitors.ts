@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
 import { type Call, pairs, stockLinks } from './jobs';

@@ -1,6 +1,6 @@
-import { createCluster, prepareFencing, setUpPair } from '../cluster/quick-start-steps';
-import { type } from '../cluster/restore';
-import type { Site, SiteChoices } from '../cluster/site';
+import { type } from '../cluster/support/backup-steps';
+import { createCluster, prepareFencing, setUpPair } from '../cluster/support/quick-start-steps';
+import type { Site, SiteChoices } from '../cluster/support/site';
 import type { Bmcs, LabNode } from '../lab';
 
 // The two kinds of pair that are measured.

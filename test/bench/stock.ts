@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 
 /** What all ids of the stock group begin with. */

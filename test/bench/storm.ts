@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineImage, provision } from '../cluster/netboot';
-import type { Site } from '../cluster/site';
+import { defineImage, provision } from '../cluster/sites/diskless-image';
+import type { Site } from '../cluster/support/site';
 import { ComputeNodes } from '../compute-node';
 import { type BootService, bootServices, type Probe } from '../compute-node/probe';
 import { bmcAddress } from '../lab/bmc';

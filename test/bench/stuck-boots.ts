@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import type { BootResult } from '../compute-node';
 import type { LabNode } from '../lab';
 

@@ -1,4 +1,4 @@
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { waitUntil } from '../lab/processes';
 
 export type Service = 'dns' | 'xcat';

@@ -1,6 +1,6 @@
 import { parseStringPromise } from 'xml2js';
 import { waitIdle } from '../bench/idle';
-import { members, type Site } from '../cluster/site';
+import { members, type Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 
 /** Before a planned move: clears the fail counts that ban our resources from the target, as xcatha-failover advises. Returns these resources. */

@@ -1,8 +1,8 @@
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Conflict, type Observation, Observer } from '../cluster/observer';
-import type { Site, SiteChoices } from '../cluster/site';
-import { Writer } from '../cluster/writer';
+import { type Conflict, type Observation, Observer } from '../cluster/clients/observer';
+import { Writer } from '../cluster/clients/table-writer';
+import type { Site, SiteChoices } from '../cluster/support/site';
 import { waitUntil } from '../lab/processes';
 import { cleanUpTarget } from './bans';
 import { ClusterLog, failedStopsIn } from './cluster-log';

@@ -1,4 +1,4 @@
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import type { Random } from './random';
 

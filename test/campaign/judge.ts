@@ -1,4 +1,4 @@
-import type { Conflict, Observation } from '../cluster/observer';
+import type { Conflict, Observation } from '../cluster/clients/observer';
 import type { Consequence } from './fault';
 
 /** Service should be back this many seconds after the end of a fault. A miss is reported, but breaks no invariant. */

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { xcatdTitles } from '../../lib/services/xcatd/service';
 import { isIdle } from '../bench/idle';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { DeadStorage } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';

@@ -1,6 +1,6 @@
 import { xcatdTitles } from '../../lib/services/xcatd/service';
-import type { Observation } from '../cluster/observer';
-import { members, type Site } from '../cluster/site';
+import type { Observation } from '../cluster/clients/observer';
+import { members, type Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import { processTitles, suspendedPrograms } from '../lab/insight';
 

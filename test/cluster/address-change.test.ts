@@ -1,8 +1,8 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
-import { check } from './findings';
-import { defineImage, provision } from './netboot';
-import { Site } from './site';
+import { defineImage, provision } from './sites/diskless-image';
+import { check } from './support/check-results';
+import { Site } from './support/site';
 
 // The virtual address and name of a running pair on PostgreSQL are changed in place.
 

@@ -7,14 +7,14 @@ import { bootQemuNode, ensureQemuImage } from '../compute-node/qemu';
 import { type LabNode, secondNetwork } from '../lab';
 import { network } from '../lab/network';
 import { waitFor } from '../lab/processes';
-import { generousMs } from './client';
-import { refusesUnlisted, sshIsQuiet, startSshd, usesOnlyListed } from './el8';
-import { pretendClockIsSynchronised } from './findings';
-import { addOwnResources, liveIn } from './lived-in';
-import { workDuring, writeThroughout } from './meanwhile';
-import { image } from './netboot';
-import { Site } from './site';
-import { firstSurvey, type Survey, survey } from './survey';
+import { generousMs } from './clients/client';
+import { workDuring, writeThroughout } from './clients/concurrent-work';
+import { refusesUnlisted, sshIsQuiet, startSshd, usesOnlyListed } from './scenarios/el8-limits';
+import { image } from './sites/diskless-image';
+import { addOwnResources, liveIn } from './sites/hand-edited';
+import { firstSurvey, type Survey, survey } from './sites/survey';
+import { pretendClockIsSynchronised } from './support/check-results';
+import { Site } from './support/site';
 
 // A production site adopts xcatha and later removes it. After each step its compute nodes boot and its manual changes are intact, without
 // any manual step in between. With LAB_XCAT and LAB_QEMU=1, one compute node is a virtual machine. The profile is el8.

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { check } from './findings';
-import { Site } from './site';
+import { check } from './support/check-results';
+import { Site } from './support/site';
 
 // A new cluster has no fencing device, so Pacemaker does not start the storage that the set-up is to copy the data to.
 

@@ -5,8 +5,8 @@ import tap, { test } from 'tap';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
 import { ensurePrograms } from '../lab/prerequisites';
-import { freshSite, type } from './restore';
-import type { Site } from './site';
+import { freshSite, type } from './support/backup-steps';
+import type { Site } from './support/site';
 
 // The example playbook of docs/ansible. Ansible is this machine's, and runs in the network of the lab's client.
 

@@ -4,8 +4,8 @@ import { siteChoices } from '../campaign/campaign';
 import { DeadStorage, setStallTimeout } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { haveFencingRefused, seeConflicts, testRandomFaults } from './random-faults';
-import { Site } from './site';
+import { haveFencingRefused, seeConflicts, testRandomFaults } from './scenarios/random-faults';
+import { Site } from './support/site';
 
 // The management node recovers unattended from transient faults, and a permanent one waits for the administrator.
 

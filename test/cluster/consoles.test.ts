@@ -3,9 +3,9 @@ import { goconserver } from '../conformance/services/standins';
 import type { LabNode } from '../lab';
 import { addPackages } from '../lab/extra-packages';
 import { waitUntil } from '../lab/processes';
-import { drill, patienceMs } from './drill';
-import { check } from './findings';
-import { Site } from './site';
+import { check } from './support/check-results';
+import { drill, patienceMs } from './support/drill';
+import { Site } from './support/site';
 
 // goconserver on a pair, from the first makegocons to the removal. The real server runs if LAB_XCAT has it.
 

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
-import { check } from './findings';
-import { Site } from './site';
+import { check } from './support/check-results';
+import { Site } from './support/site';
 
 // Databases that the set-up must refuse, and database faults on a running pair.
 

@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { check } from './findings';
-import { Site } from './site';
+import { check } from './support/check-results';
+import { Site } from './support/site';
 
 // Mistakes with xCAT's database server that the other node would share.
 

@@ -1,10 +1,10 @@
 import { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { type LabNode, secondNetwork } from '../lab';
-import { getLease, type Lease, namesOnly, renewLease } from './dhcp-client';
-import { check } from './findings';
-import { invocations } from './replacement';
-import { Site } from './site';
+import { getLease, type Lease, namesOnly, renewLease } from './clients/dhcp-client';
+import { check } from './support/check-results';
+import { invocations } from './support/replacement-steps';
+import { Site } from './support/site';
 
 // ISC dhcpd on hosts that route for their nodes, and whose provisioning network is on bridges with different names. network.test.ts has Kea.
 

@@ -1,7 +1,7 @@
 import { teardown, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { Site } from './site';
+import { Site } from './support/site';
 
 // Mount namespaces that hold a disk which the cluster mounts. conformance/disk-release has the kernel's side, and this file Pacemaker's.
 

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
-import { collectMail, commandsOfGuide, drill, hasConstraint, isBackHome, mails, signalledDrill } from './drill';
-import { Site } from './site';
+import { collectMail, commandsOfGuide, drill, hasConstraint, isBackHome, mails, signalledDrill } from './support/drill';
+import { Site } from './support/site';
 
 // Drills that do not pass, on a pair with Kea.
 

@@ -10,8 +10,8 @@ import {
   mails,
   patienceMs,
   signalledDrill,
-} from './drill';
-import { Site } from './site';
+} from './support/drill';
+import { Site } from './support/site';
 
 // xcatha-failover --drill, with the mail alert and the metrics set up by the guide's own commands.
 

@@ -2,10 +2,10 @@ import { type Test, test } from 'tap';
 import { ComputeNodes } from '../compute-node';
 import { type LabNode, secondNetwork } from '../lab';
 import { waitFor } from '../lab/processes';
-import { check } from './findings';
-import { mainPid } from './main-pid';
-import { defineImage, provision } from './netboot';
-import { Site } from './site';
+import { defineImage, provision } from './sites/diskless-image';
+import { check } from './support/check-results';
+import { mainPid } from './support/main-pid';
+import { Site } from './support/site';
 
 // Further virtual addresses, from the set-up to the removal. With site.dnsinterfaces, the real xCAT has named listen on listed addresses only.
 

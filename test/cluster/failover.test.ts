@@ -1,13 +1,13 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { blockedScenarios } from './blocked';
-import { checkScenarios, isFresh } from './check';
-import { generousMs } from './client';
-import { stalledDownload } from './download';
-import { serviceUnits } from './names';
-import { Roles } from './roles';
-import { members, Site } from './site';
+import { generousMs } from './clients/client';
+import { stalledDownload } from './clients/stalled-download';
+import { blockedScenarios } from './scenarios/blocked-failover';
+import { checkScenarios, isFresh } from './scenarios/check-and-status';
+import { Roles } from './support/node-roles';
+import { serviceUnits } from './support/profile-names';
+import { members, Site } from './support/site';
 
 // check, status and xcatha-failover on a running pair, including interrupted and failed moves, and moves without Pacemaker.
 

@@ -1,11 +1,11 @@
 import tap, { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { check, pretendClockIsSynchronised } from './findings';
-import { guard, type HostEdit, hostEdits, tableEdits } from './host-edits';
-import { liveIn } from './lived-in';
-import { freshSite, limit } from './restore';
-import type { Site } from './site';
+import { liveIn } from './sites/hand-edited';
+import { guard, type HostEdit, hostEdits, tableEdits } from './sites/host-edits';
+import { freshSite, limit } from './support/backup-steps';
+import { check, pretendClockIsSynchronised } from './support/check-results';
+import type { Site } from './support/site';
 
 // A lived-in site gets a second host. What only the first one has is named before any move.
 

@@ -2,11 +2,11 @@ import tap, { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { type Bmcs, bmcPassword, type LabNode } from '../lab';
 import { waitFor } from '../lab/processes';
-import { check } from './findings';
-import { quickStart } from './guide';
-import { follow, prepareFencing, setUpPair } from './quick-start-steps';
-import { freshSite, limit, type } from './restore';
-import type { Site } from './site';
+import { freshSite, limit, type } from './support/backup-steps';
+import { check } from './support/check-results';
+import { quickStart } from './support/guide-commands';
+import { follow, prepareFencing, setUpPair } from './support/quick-start-steps';
+import type { Site } from './support/site';
 
 // A pair as the quick start sets it up, with the real fence_ipmilan. fence_lab stands in for a PDU.
 

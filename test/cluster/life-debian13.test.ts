@@ -1,5 +1,5 @@
-import { blockedScenarios } from './blocked';
-import { lifecycleTests } from './life';
+import { blockedScenarios } from './scenarios/blocked-failover';
+import { lifecycleTests } from './scenarios/lifecycle';
 
 // Pacemaker 3 and crmsh 5. Their differences affect the set-up, moves and the rejoining of a failed node.
 

@@ -1,6 +1,6 @@
-import { interruptsOnHungServer, refusesExistingAccount, rollsBackFailedCopy } from './early';
-import { lifecycleTests } from './life';
-import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
+import { interruptsOnHungServer, refusesExistingAccount, rollsBackFailedCopy } from './scenarios/failed-database-setup';
+import { lifecycleTests } from './scenarios/lifecycle';
+import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './scenarios/removal';
 
 lifecycleTests({
   engine: 'mariadb',

@@ -1,6 +1,6 @@
 import { runRow } from './busy-day/rows';
-import { refusesExistingAccount, rollsBackFailedCopy } from './early';
-import { lifecycleTests } from './life';
+import { refusesExistingAccount, rollsBackFailedCopy } from './scenarios/failed-database-setup';
+import { lifecycleTests } from './scenarios/lifecycle';
 
 lifecycleTests({
   engine: 'postgresql',

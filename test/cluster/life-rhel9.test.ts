@@ -1,6 +1,6 @@
-import { lifecycleTests } from './life';
-import { labZone } from './lived-in';
-import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './removal';
+import { lifecycleTests } from './scenarios/lifecycle';
+import { clearSharedData, removeAndServeAlone, setUpAgain, setUpWithAKill, tablesOf } from './scenarios/removal';
+import { labZone } from './sites/hand-edited';
 
 // Red Hat's units and paths, with pcs and without crmsh. Its default pg_hba.conf allows no password login, even from localhost.
 

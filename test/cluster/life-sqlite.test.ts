@@ -1,3 +1,3 @@
-import { lifecycleTests } from './life';
+import { lifecycleTests } from './scenarios/lifecycle';
 
 lifecycleTests({ engine: 'sqlite', attach: 'symlink' });

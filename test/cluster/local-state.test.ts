@@ -1,9 +1,9 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { check } from './findings';
-import { treeSnapshot } from './picture';
-import { Site } from './site';
+import { check } from './support/check-results';
+import { Site } from './support/site';
+import { treeSnapshot } from './support/snapshots';
 
 // What xCAT keeps outside the shared directory: ssh host keys, the time service's configuration, and files that are only compared.
 

@@ -3,13 +3,13 @@ import { test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { getLease, namesOnly, renewLease } from './dhcp-client';
-import { stalledDownload } from './download';
-import { check } from './findings';
-import { addDynamicRange, askForAddress, learnLate } from './late';
-import { mainPid } from './main-pid';
-import { Observer } from './observer';
-import { Site } from './site';
+import { getLease, namesOnly, renewLease } from './clients/dhcp-client';
+import { addDynamicRange, askForAddress, learnLate } from './clients/last-minute-changes';
+import { Observer } from './clients/observer';
+import { stalledDownload } from './clients/stalled-download';
+import { check } from './support/check-results';
+import { mainPid } from './support/main-pid';
+import { Site } from './support/site';
 
 // Failures of DNS or DHCP must not interrupt xCAT, and vice versa. The DHCP server is Kea.
 

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
-import { problemsOf } from './findings';
-import { Site } from './site';
+import { problemsOf } from './support/check-results';
+import { Site } from './support/site';
 
 // Adding nodes with --nodes, one at a time.
 

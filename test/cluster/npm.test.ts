@@ -6,8 +6,8 @@ import { release } from '../../lib/release';
 import type { LabNode } from '../lab';
 import { projectRoot } from '../lab/paths';
 import { build, run } from '../packaging/made';
-import { problemsOf } from './findings';
-import { Site } from './site';
+import { problemsOf } from './support/check-results';
+import { Site } from './support/site';
 
 // A pair that is installed with npm: mn1 from the tarball of `npm pack`, mn2 from a git URL, which gives the committed sources.
 

@@ -2,10 +2,10 @@ import { type Test, test } from 'tap';
 import { ComputeNodes } from '../compute-node';
 import type { LabNode } from '../lab';
 import { waitFor } from '../lab/processes';
-import { check, problemsOf } from './findings';
-import { addOwnResources, liveIn, underVirtualAddress } from './lived-in';
-import { Site } from './site';
-import { firstSurvey, type Survey, secondaryLearns, survey } from './survey';
+import { addOwnResources, liveIn, underVirtualAddress } from './sites/hand-edited';
+import { firstSurvey, type Survey, secondaryLearns, survey } from './sites/survey';
+import { check, problemsOf } from './support/check-results';
+import { Site } from './support/site';
 
 // The first route of docs/guide/adopting.md: the address and name that xCAT has always had become the virtual ones.
 

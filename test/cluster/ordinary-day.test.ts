@@ -3,12 +3,12 @@ import { type Test, teardown, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
 import { waitFor, waitUntil } from '../lab/processes';
-import { liveIn } from './lived-in';
-import { serviceUnits } from './names';
 import { countedFailures, runMonitors } from './ordinary-day/monitors';
 import { missingOffers, type Offer, offers } from './ordinary-day/offers';
 import { preamble, type Row, selectRows } from './ordinary-day/rows';
-import { Site } from './site';
+import { liveIn } from './sites/hand-edited';
+import { serviceUnits } from './support/profile-names';
+import { Site } from './support/site';
 
 // What works on a single host works on the pair, and a mistake disrupts no more than it would there. Each row runs before the set-up and
 // after it. ROWS=new-hosts,dhcpd-typo selects rows.

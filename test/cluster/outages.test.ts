@@ -1,11 +1,11 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { generousMs } from './client';
-import { engineNames } from './engine';
-import { check } from './findings';
-import { namesOf } from './names';
-import { Site } from './site';
+import { generousMs } from './clients/client';
+import { check } from './support/check-results';
+import { engineNames } from './support/databases';
+import { namesOf } from './support/profile-names';
+import { Site } from './support/site';
 
 // Routine work that must not cause an outage: stopping Pacemaker or rebooting at a bad moment, a typo in a parameter, a removed package.
 

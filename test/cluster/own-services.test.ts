@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { mainPid } from './main-pid';
-import { Site } from './site';
+import { mainPid } from './support/main-pid';
+import { Site } from './support/site';
 
 // A site's own paths and units: --share and --unit.
 

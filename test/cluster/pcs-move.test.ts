@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { check } from './findings';
-import { Site } from './site';
+import { check } from './support/check-results';
+import { Site } from './support/site';
 
 // Planned moves with pcs on Pacemaker 3.0, with the shared directory on a disk that is named by its label.
 

@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { installPgdg } from '../lab/pgdg';
-import { problemsOf } from './findings';
-import { removeAndServeAlone, tablesOf } from './removal';
-import { Site } from './site';
+import { removeAndServeAlone, tablesOf } from './scenarios/removal';
+import { problemsOf } from './support/check-results';
+import { Site } from './support/site';
 
 // A Red Hat site with PostgreSQL from the PGDG packages, in two versions, and with BIND in a chroot.
 

@@ -2,8 +2,8 @@ import { dirname } from 'node:path';
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { check, problemsOf } from './findings';
-import { Site } from './site';
+import { check, problemsOf } from './support/check-results';
+import { Site } from './support/site';
 
 // A site whose xCAT uses other directories and ports than the usual ones.
 

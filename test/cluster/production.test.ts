@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
-import { runInLostSession } from './lost-session';
-import { Site } from './site';
+import { runInLostSession } from './support/lost-session';
+import { Site } from './support/site';
 
 // A large management node is set up on a file system that the cluster mounts. No data may be lost or altered.
 

@@ -1,11 +1,11 @@
 import { waitIdle } from '../bench/idle';
 import type { LabNode } from '../lab';
-import { generousMs } from './client';
-import { check } from './findings';
-import { quickStart } from './guide';
-import { quickStartTests } from './quick-start';
-import { follow } from './quick-start-steps';
-import { limit, type } from './restore';
+import { generousMs } from './clients/client';
+import { quickStartTests } from './scenarios/quick-start';
+import { limit, type } from './support/backup-steps';
+import { check } from './support/check-results';
+import { quickStart } from './support/guide-commands';
+import { follow } from './support/quick-start-steps';
 
 const password = 'of-hacluster\n';
 

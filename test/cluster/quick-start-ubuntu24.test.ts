@@ -1,9 +1,9 @@
 import type { LabNode } from '../lab';
 import { clusterOf } from '../lab/cluster';
-import { quickStart } from './guide';
-import { quickStartTests } from './quick-start';
-import { createCluster, follow } from './quick-start-steps';
-import { type } from './restore';
+import { quickStartTests } from './scenarios/quick-start';
+import { type } from './support/backup-steps';
+import { quickStart } from './support/guide-commands';
+import { createCluster, follow } from './support/quick-start-steps';
 
 const waitOnline = '/usr/lib/systemd/systemd-networkd-wait-online';
 

@@ -1,3 +1,3 @@
-import { readinessTests } from './readiness';
+import { readinessTests } from './scenarios/readiness';
 
 readinessTests('postgresql');

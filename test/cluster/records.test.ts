@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import { siteChoices } from '../campaign/campaign';
 import { network } from '../lab/network';
-import { waitForPing } from './quick-start-steps';
-import { Site } from './site';
+import { waitForPing } from './support/quick-start-steps';
+import { Site } from './support/site';
 
 // Cases in which Pacemaker's own records are wrong and stay wrong. They run on Pacemaker 3, which has all of them.
 

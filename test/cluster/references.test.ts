@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
-import { check } from './findings';
-import { Site } from './site';
+import { check } from './support/check-results';
+import { Site } from './support/site';
 
 // Tables and boot files that name the first host: in the set-up, later on the running pair, and in the removal.
 

@@ -1,9 +1,9 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { wholeSnapshot } from './picture';
-import { clearSharedData } from './removal';
-import { Site } from './site';
+import { clearSharedData } from './scenarios/removal';
+import { Site } from './support/site';
+import { wholeSnapshot } from './support/snapshots';
 
 // What xcatha-setup must refuse. Each refusal has its own message and leaves the node unchanged.
 

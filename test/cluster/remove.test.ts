@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
-import { ownSnapshot, wholeSnapshot } from './picture';
-import { Site } from './site';
+import { Site } from './support/site';
+import { ownSnapshot, wholeSnapshot } from './support/snapshots';
 
 let site: Site;
 let before: Map<string, string>;

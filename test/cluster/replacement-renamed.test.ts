@@ -10,8 +10,8 @@ import {
   startCluster,
   takeOver,
   verify,
-} from './replacement';
-import { Site } from './site';
+} from './support/replacement-steps';
+import { Site } from './support/site';
 
 // A host with a new name and address replaces mn2, on PostgreSQL and on storage that both nodes have mounted.
 

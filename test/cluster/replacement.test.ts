@@ -2,11 +2,19 @@ import { test } from 'tap';
 import { propertySetXml } from '../../lib/cluster/property-set';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { problemsOf } from './findings';
-import { addOwnResources, copyOperator, liveIn } from './lived-in';
-import { invocations, joinCluster, lose, saveInstallation, setupCommand, takeOver, verify } from './replacement';
-import { Site } from './site';
-import { firstSurvey, survey } from './survey';
+import { addOwnResources, copyOperator, liveIn } from './sites/hand-edited';
+import { firstSurvey, survey } from './sites/survey';
+import { problemsOf } from './support/check-results';
+import {
+  invocations,
+  joinCluster,
+  lose,
+  saveInstallation,
+  setupCommand,
+  takeOver,
+  verify,
+} from './support/replacement-steps';
+import { Site } from './support/site';
 
 // A host is replaced under its old name, where only the active node has the shared disk mounted. Then the disk is lost.
 

@@ -9,7 +9,7 @@ import {
   limit,
   runNightlyJob,
   type,
-} from './restore';
+} from './support/backup-steps';
 
 // The cluster mounts a device on one node at a time. It gets a new file system, and the restore runs where that is mounted.
 

@@ -1,9 +1,9 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { generousMs } from './client';
-import { problemsOf } from './findings';
-import { addAccount, addOwnResources, liveIn } from './lived-in';
+import { generousMs } from './clients/client';
+import { addAccount, addOwnResources, liveIn } from './sites/hand-edited';
+import { firstSurvey, survey } from './sites/survey';
 import {
   assertRestored,
   backups,
@@ -13,9 +13,9 @@ import {
   loseStorage,
   tablesOf,
   type,
-} from './restore';
-import { Site } from './site';
-import { firstSurvey, survey } from './survey';
+} from './support/backup-steps';
+import { problemsOf } from './support/check-results';
+import { Site } from './support/site';
 
 // Both hosts are lost with the storage. Later the storage is lost again, and all that is left is a dumpxCATdb.
 

@@ -8,8 +8,8 @@ import {
   loseStorage,
   restoreInPlace,
   runNightlyJob,
-} from './restore';
-import { secretSightings } from './secrets';
+} from './support/backup-steps';
+import { secretSightings } from './support/secret-search';
 
 // Restored on the first node, whose own server still has xCAT's tables from before the set-up.
 

@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { check } from './findings';
-import { addOwnResources, liveIn } from './lived-in';
-import { generateImage } from './netboot';
+import { generateImage } from './sites/diskless-image';
+import { addOwnResources, liveIn } from './sites/hand-edited';
+import { firstSurvey, survey } from './sites/survey';
 import {
   assertRestored,
   backups,
@@ -16,9 +16,9 @@ import {
   runNightlyJob,
   type SiteData,
   type,
-} from './restore';
-import type { Site } from './site';
-import { firstSurvey, survey } from './survey';
+} from './support/backup-steps';
+import { check } from './support/check-results';
+import type { Site } from './support/site';
 
 // The shared storage of a pair on SQLite is lost, and restored on the second node, whose own certificates and keys are different ones.
 

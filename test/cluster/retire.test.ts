@@ -1,11 +1,11 @@
 import { type Test, teardown, test } from 'tap';
 import { waitIdle } from '../bench/idle';
 import { type LabNode, secondNetwork } from '../lab';
-import { check } from './findings';
-import { addOwnResources, liveIn } from './lived-in';
-import { mainPid } from './main-pid';
-import { Site } from './site';
-import { firstSurvey, type Survey, survey } from './survey';
+import { addOwnResources, liveIn } from './sites/hand-edited';
+import { firstSurvey, type Survey, survey } from './sites/survey';
+import { check } from './support/check-results';
+import { mainPid } from './support/main-pid';
+import { Site } from './support/site';
 
 // A lived-in pair adds paths, units and an address, and retires them again.
 

@@ -3,10 +3,10 @@ import { type Test, test } from 'tap';
 import { DeadStorage, setStallTimeout } from '../conformance/dead-storage';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { check } from './findings';
-import { LoopDisk } from './loop-disk';
-import * as netboot from './netboot';
-import { Site } from './site';
+import * as netboot from './sites/diskless-image';
+import { check } from './support/check-results';
+import { LoopDisk } from './support/loop-disk';
+import { Site } from './support/site';
 
 // Trouble with the shared storage, on one pair: writes before a power cut, mounts below the data, a full disk, and a node that stops
 // while its storage hangs.

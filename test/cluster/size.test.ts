@@ -2,8 +2,8 @@ import { type Test, test } from 'tap';
 import { defineComputeNodes } from '../bench/compute-nodes';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { Roles } from './roles';
-import { Site } from './site';
+import { Roles } from './support/node-roles';
+import { Site } from './support/site';
 
 // A site of 10,000 compute nodes: the next management node knows all of them, and the former one none.
 

@@ -1,11 +1,11 @@
 import { type Test, teardown, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { problemsOf } from './findings';
-import { Observer } from './observer';
-import { addKeptName, Roles } from './roles';
-import { Site } from './site';
-import { Writer } from './writer';
+import { Observer } from './clients/observer';
+import { Writer } from './clients/table-writer';
+import { problemsOf } from './support/check-results';
+import { addKeptName, Roles } from './support/node-roles';
+import { Site } from './support/site';
 
 // The one pair of `make test`. Keep it short: further cases belong in the other files.
 

@@ -1,8 +1,8 @@
 import { teardown, test } from 'tap';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { writeThroughout } from './meanwhile';
-import { Site } from './site';
+import { writeThroughout } from './clients/concurrent-work';
+import { Site } from './support/site';
 
 // People and jobs write to /install while the first node is set up, rolled back and removed.
 

@@ -2,9 +2,9 @@ import { test } from 'tap';
 import { killAgent } from '../campaign/agents';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { testDualStack } from './dual-stack';
-import { check } from './findings';
-import { Site } from './site';
+import { testDualStack } from './scenarios/ipv6-address';
+import { check } from './support/check-results';
+import { Site } from './support/site';
 
 // Which node is fenced in a split cluster, with the fencing that xcatha-setup registers. Also covers --prefer and a second address.
 

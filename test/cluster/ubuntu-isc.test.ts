@@ -1,11 +1,11 @@
 import tap, { type Test, test } from 'tap';
 import { type LabNode, standInForNfs } from '../lab';
 import { waitUntil } from '../lab/processes';
-import { getLease } from './dhcp-client';
-import { problemsOf } from './findings';
-import { mainPid } from './main-pid';
-import { freshSite, limit } from './restore';
-import type { Site } from './site';
+import { getLease } from './clients/dhcp-client';
+import { freshSite, limit } from './support/backup-steps';
+import { problemsOf } from './support/check-results';
+import { mainPid } from './support/main-pid';
+import type { Site } from './support/site';
 
 // An Ubuntu site before xCAT 2.18. Its unit for ISC dhcpd has the name of Debian's, and another form. Kea is installed, and stays unused.
 

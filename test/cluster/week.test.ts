@@ -1,5 +1,5 @@
-import { engineNames } from './engine';
-import { weekTests } from './week';
+import { weekTests } from './scenarios/maintenance-week';
+import { engineNames } from './support/databases';
 
 // WEEK_DATABASE names another database for it.
 

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import type { Parameter } from '../../lib/ocf/parameters';
-import { wholeSnapshot } from '../cluster/picture';
+import { wholeSnapshot } from '../cluster/support/snapshots';
 import { type AgentNode, agentDirectory, agentNode, ends, runtimes, succeeds } from './agent-node';
 import { metadata, testersOn } from './ocf-tester';
 import { defaultDeployment, type Subject, subjectsOn } from './subjects';

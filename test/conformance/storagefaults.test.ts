@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { namesSnapshot, treeSnapshot } from '../cluster/picture';
+import { namesSnapshot, treeSnapshot } from '../cluster/support/snapshots';
 import type { FaultAction } from '../faults/table';
 import { waitUntil } from '../lab/processes';
 import { type AgentName, type AgentNode, agentNode, type CallResult, ends, type Parameters } from './agent-node';

@@ -3,7 +3,7 @@ import { definition as services } from '../../agents/xcat-services';
 import { definition as sharedData } from '../../agents/xcat-shareddata';
 import { definition as vip } from '../../agents/xcat-vip';
 import type { AgentDefinition } from '../../lib/ocf/agent';
-import type { EngineName } from '../cluster/engine';
+import type { EngineName } from '../cluster/support/databases';
 import { type AgentName, type Parameters, sharedDirectory } from './agent-node';
 
 /** An agent, and the parameters with which it starts on a node that is set up. */

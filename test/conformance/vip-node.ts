@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { namesSnapshot } from '../cluster/picture';
+import { namesSnapshot } from '../cluster/support/snapshots';
 import { waitUntil } from '../lab/processes';
 import { type AgentNode, agentNode, casesOf, runtimes } from './agent-node';
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
-import { Observer } from '../cluster/observer';
-import { Site } from '../cluster/site';
+import { Observer } from '../cluster/clients/observer';
+import { Site } from '../cluster/support/site';
 import { withLock } from '../lab/lock';
 import { reapOrphans } from '../lab/teardown';
 import { recording } from './recording';

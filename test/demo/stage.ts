@@ -1,4 +1,4 @@
-import type { Observation, Observer } from '../cluster/observer';
+import type { Observation, Observer } from '../cluster/clients/observer';
 import type { PrintedLine } from './recording';
 
 interface Step {

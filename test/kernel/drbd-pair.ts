@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { type DrbdState, isInSync, parseDrbdStates } from '../../lib/host/storage/drbd';
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { guestDisks, type LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { type GuestChoices, guestSite, slowMonitors } from './support';

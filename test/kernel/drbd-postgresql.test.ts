@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'tap';
-import { check } from '../cluster/findings';
+import { check } from '../cluster/support/check-results';
 import { waitUntil } from '../lab/processes';
 import { blankPair, setUpReplicated } from './drbd-pair';
 import { assertConfined } from './support';

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { newcomer } from '../cluster/replacement';
-import { assertRestored, createSiteData, guideCommands, runNightlyJob, type } from '../cluster/restore';
+import { assertRestored, createSiteData, guideCommands, runNightlyJob, type } from '../cluster/support/backup-steps';
+import { newcomer } from '../cluster/support/replacement-steps';
 import { blankPair, rejoin, setUpReplicated, waitPromotable, waitReplicated } from './drbd-pair';
 import { replaceHost } from './replacement';
 

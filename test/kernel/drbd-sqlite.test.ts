@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { invocations } from '../cluster/replacement';
+import { invocations } from '../cluster/support/replacement-steps';
 import { guestDisks, type LabNode } from '../lab';
 import { addDisklessResource, blankPair, drbdStateOn, rejoin, signatures, waitReplicated } from './drbd-pair';
 import { prepareWrites, verifyWrites, writeAndCut } from './durability';

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
-import { defineImage, image } from '../cluster/netboot';
-import type { Site } from '../cluster/site';
+import { defineImage, image } from '../cluster/sites/diskless-image';
+import type { Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 

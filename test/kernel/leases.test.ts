@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { check } from '../cluster/findings';
+import { check } from '../cluster/support/check-results';
 import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { assertConfined, guestSite, setUpPair, slowMonitors } from './support';

@@ -1,6 +1,14 @@
 import type { Test } from 'tap';
-import { invocations, joinCluster, lose, newcomer, rename, setupCommand, takeOver } from '../cluster/replacement';
-import type { Site } from '../cluster/site';
+import {
+  invocations,
+  joinCluster,
+  lose,
+  newcomer,
+  rename,
+  setupCommand,
+  takeOver,
+} from '../cluster/support/replacement-steps';
+import type { Site } from '../cluster/support/site';
 import { guestDisks, type LabNode } from '../lab';
 import { waitReplicated } from './drbd-pair';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Test } from 'tap';
-import { Site, type SiteChoices } from '../cluster/site';
+import { Site, type SiteChoices } from '../cluster/support/site';
 import { guestDisks, type Lab, type LabNode } from '../lab';
 
 // Helpers for the scenarios on guests.

@@ -1,6 +1,6 @@
-import { serviceUnits, timers } from '../cluster/names';
-import { ownSnapshot } from '../cluster/picture';
-import type { Site } from '../cluster/site';
+import { serviceUnits, timers } from '../cluster/support/profile-names';
+import type { Site } from '../cluster/support/site';
+import { ownSnapshot } from '../cluster/support/snapshots';
 import type { LabNode } from '../lab';
 
 /** Where the node's initial state is saved. */

@@ -1,5 +1,5 @@
 import { setTimeout as setFileTimeout } from 'tap';
-import { Site } from '../cluster/site';
+import { Site } from '../cluster/support/site';
 import { type AgentNode, agentNode, runtimes } from '../conformance/agent-node';
 import { databaseNames, sweptDatabase } from './databases';
 import { FirstNode, type SweepTarget } from './ground';

@@ -1,5 +1,5 @@
-import { backups, tablesOf } from '../cluster/restore';
-import type { Site } from '../cluster/site';
+import { backups, tablesOf } from '../cluster/support/backup-steps';
+import type { Site } from '../cluster/support/site';
 import { waitUntil } from '../lab/processes';
 import { limit, saved } from './ground';
 import { SecondNode } from './second-node';

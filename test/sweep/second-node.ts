@@ -1,4 +1,4 @@
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import { FirstNode } from './ground';
 
 /** What keeps the management node off the swept node after a restore. */

@@ -1,4 +1,4 @@
-import type { Site } from '../cluster/site';
+import type { Site } from '../cluster/support/site';
 import type { CallResult } from '../conformance/agent-node';
 import { limit, type SweepTarget } from './ground';
 import type { Point } from './points';

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
-import { invocations } from '../cluster/replacement';
-import { Site } from '../cluster/site';
+import { invocations } from '../cluster/support/replacement-steps';
+import { Site } from '../cluster/support/site';
 import { FirstNode, limit, type SweepTarget } from './ground';
 import { resultLine, summary } from './report';
 import { RestoringNode } from './restoring-node';

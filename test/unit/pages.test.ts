@@ -3,7 +3,7 @@ import { dirname, join, normalize } from 'node:path';
 import { test } from 'tap';
 import { failoverCommand } from '../../lib/cli/failover';
 import { setupCommand } from '../../lib/cli/setup';
-import { guideBlocks, quickStart } from '../cluster/guide';
+import { guideBlocks, quickStart } from '../cluster/support/guide-commands';
 import { sourceTree } from './support';
 
 /** What `make install` puts beside each other, below /usr/share/doc/xcatha. */

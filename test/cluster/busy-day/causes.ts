@@ -6,8 +6,8 @@ import { run } from '../../lab/host';
 import { labFile } from '../../lab/paths';
 import { ensurePrograms } from '../../lab/prerequisites';
 import { waitUntil } from '../../lab/processes';
-import type { LoopDisk } from '../loop-disk';
-import type { Site } from '../site';
+import type { LoopDisk } from '../support/loop-disk';
+import type { Site } from '../support/site';
 
 /** A pair and its active node. Causes that slow down the disk need `disk`. */
 export interface Scene {

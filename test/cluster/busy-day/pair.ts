@@ -3,9 +3,9 @@ import { waitIdle } from '../../bench/idle';
 import { setStallTimeout } from '../../conformance/dead-storage';
 import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
-import { serviceUnits } from '../names';
 import { countedFailures } from '../ordinary-day/monitors';
-import { members } from '../site';
+import { serviceUnits } from '../support/profile-names';
+import { members } from '../support/site';
 import type { Scene } from './causes';
 
 export const limit = { timeoutMs: 600_000 };

@@ -1,8 +1,8 @@
 import { type Test, teardown, test } from 'tap';
 import { waitIdle } from '../../bench/idle';
-import type { EngineName } from '../engine';
-import { LoopDisk } from '../loop-disk';
-import { Site } from '../site';
+import type { EngineName } from '../support/databases';
+import { LoopDisk } from '../support/loop-disk';
+import { Site } from '../support/site';
 import {
   blockedPaths,
   forgottenSession,

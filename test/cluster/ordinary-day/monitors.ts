@@ -1,7 +1,7 @@
 import { isIdle } from '../../bench/idle';
 import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
-import { members, type Site } from '../site';
+import { members, type Site } from '../support/site';
 
 /**
  * Has Pacemaker run the deep monitor of each resource now, and waits until all have ended or one has failed. Pacemaker starts a recurring

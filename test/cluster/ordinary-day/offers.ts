@@ -1,7 +1,7 @@
 import type { LabNode } from '../../lab';
-import { getLease } from '../dhcp-client';
-import { machines } from '../lived-in';
-import type { Site } from '../site';
+import { getLease } from '../clients/dhcp-client';
+import { machines } from '../sites/hand-edited';
+import type { Site } from '../support/site';
 
 /** What the lived-in site serves. "own" marks entries that were made by hand. */
 export const offers = ['xcat', 'dns', 'own zone', 'dhcp', 'own host', 'http', 'tftp'] as const;

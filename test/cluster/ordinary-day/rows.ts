@@ -1,4 +1,4 @@
-import { image } from '../netboot';
+import { image } from '../sites/diskless-image';
 import type { Offer } from './offers';
 
 /** A command or a mistake of an administrator. The scripts run in bash, with the functions of `preamble`. */

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { makePackage } from '../../packaging/made';
 import { releasePackage } from '../../packaging/releases';
-import { problemsOf } from '../findings';
-import { Site } from '../site';
+import { problemsOf } from '../support/check-results';
+import { Site } from '../support/site';
 
 const limit = { timeoutMs: 300_000 };
 

@@ -5,9 +5,9 @@ import type { LabNode } from '../../lab';
 import { waitUntil } from '../../lab/processes';
 import { makePackage } from '../../packaging/made';
 import { type Release, releasePackage } from '../../packaging/releases';
-import { getLease, namesOnly } from '../dhcp-client';
-import { problemsOf } from '../findings';
-import { members, Site, type SiteChoices } from '../site';
+import { getLease, namesOnly } from '../clients/dhcp-client';
+import { problemsOf } from '../support/check-results';
+import { members, Site, type SiteChoices } from '../support/site';
 
 const limitMs = 300_000;
 

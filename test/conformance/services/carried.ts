@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import { keysSnapshot } from '../../cluster/picture';
+import { keysSnapshot } from '../../cluster/support/snapshots';
 import { waitUntil } from '../../lab/processes';
 import { type AgentNode, sharedDirectory, succeeds } from '../agent-node';
 import { fault } from '../faults';

@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { keysSnapshot, namesSnapshot } from '../../cluster/picture';
+import { keysSnapshot, namesSnapshot } from '../../cluster/support/snapshots';
 import type { LabNode } from '../../lab';
 import { waitFor } from '../../lab/processes';
 import {

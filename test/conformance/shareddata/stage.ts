@@ -1,4 +1,4 @@
-import { treeSnapshot } from '../../cluster/picture';
+import { treeSnapshot } from '../../cluster/support/snapshots';
 import type { LabNode } from '../../lab';
 import { type AgentNode, type Parameters, type Runtime, sharedDirectory } from '../agent-node';
 

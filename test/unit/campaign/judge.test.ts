@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import { failedStopsIn } from '../../campaign/cluster-log';
 import { type Course, secondsToService, violations } from '../../campaign/judge';
-import type { Observation } from '../../cluster/observer';
-import { lostWrites } from '../../cluster/writer';
+import type { Observation } from '../../cluster/clients/observer';
+import { lostWrites } from '../../cluster/clients/table-writer';
 
 /** Samples half a second apart: + both answer, d no DNS, x no xCAT, - neither. */
 function samples(answers: string): Observation[] {

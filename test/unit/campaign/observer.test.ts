@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { Observer } from '../../cluster/observer';
-import type { Site } from '../../cluster/site';
+import { Observer } from '../../cluster/clients/observer';
+import type { Site } from '../../cluster/support/site';
 import { waitUntil } from '../../lab/processes';
 
 test('a request that hangs on a host without power does not hide the outage', async (t) => {

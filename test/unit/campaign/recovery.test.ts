@@ -1,8 +1,8 @@
 import { type Test, test } from 'tap';
 import { xcatdTitles } from '../../../lib/services/xcatd/service';
 import { bannedResources } from '../../campaign/bans';
-import type { Observation } from '../../cluster/observer';
-import type { Site } from '../../cluster/site';
+import type { Observation } from '../../cluster/clients/observer';
+import type { Site } from '../../cluster/support/site';
 
 /** Waits, on a fake clock, for a pair whose node mn1 has lost its power. It serves from `takeoverAt` on, or as soon as mn1 is back. */
 async function recover(t: Test, { takeoverAt = Number.POSITIVE_INFINITY, quorate = 'Yes' }) {

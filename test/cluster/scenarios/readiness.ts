@@ -1,0 +1,152 @@
+import { randomUUID } from 'node:crypto';
+import { type Test, test } from 'tap';
+import type { LabNode } from '../../lab';
+import { waitUntil } from '../../lab/processes';
+import { type Damage, damagesFor } from '../faults/passive-node';
+import type { EngineName } from '../support/databases';
+import { Site } from '../support/site';
+
+// A passive node is damaged in many ways. The active node says so before any failover, and stops saying so after the repair.
+
+const limitMs = 300_000;
+
+interface Status {
+  readonly code: number | null;
+  readonly state: string;
+  readonly remarks: readonly string[];
+  /** Each reason is prefixed with its id. */
+  readonly reasons: readonly string[];
+}
+
+async function status(node: LabNode): Promise<Status> {
+  const { code, stdout } = await node.exec(['xcatha-setup', 'status', '--json']);
+  const [{ reasons = [], ...rest } = {}] = JSON.parse(stdout).readiness;
+  return { ...rest, code, reasons: reasons.map(({ id, evidence }: Record<string, string>) => `${id}: ${evidence}`) };
+}
+
+async function attributes(node: LabNode): Promise<string[]> {
+  const shown = await node.run(['crm_mon', '-1', '--exclude=all', '--include=attributes']);
+  return [...shown.matchAll(/Node: (\w+):\n(?:.*xcat-ping.*\n)?.*xcatha-ready\s*: (.*\S)/g)].map(
+    ([, name, value]) => `${name} ${value}`,
+  );
+}
+
+/** Runs the service of a node's timer. */
+async function start(node: LabNode, ...mode: string[]): Promise<void> {
+  // systemd limits the rate of starts.
+  await node.exec(['systemctl', 'reset-failed', 'xcatha-compare']);
+  await node.run(['systemctl', 'start', ...mode, 'xcatha-compare']);
+}
+
+/** Runs `check`, and has the passive node meet its demand for a new listing without waiting for the timer. */
+async function checkOutput(active: LabNode, passive: LabNode): Promise<string> {
+  const demand = async () =>
+    (await active.exec(['attrd_updater', '--query', '--name', 'xcatha-listing-demand'])).stdout;
+  const before = await demand();
+  const checking = active.exec(['xcatha-setup', 'check'], { timeoutMs: limitMs });
+  await waitUntil(async () => (await demand()) !== before, limitMs, 'check asks for a new listing');
+  await start(passive, '--no-block');
+  return (await checking).stdout;
+}
+
+/** Requests a readiness test, and runs both nodes' services instead of waiting for their timers. */
+async function retest(active: LabNode, passive: LabNode): Promise<Status> {
+  const verdict = () =>
+    active.run(['attrd_updater', '--query', '--name', 'xcatha-test-verdict', '--node', passive.name]);
+  // A test that is under way may have seen the former state.
+  const isIdle = async () =>
+    (await passive.exec(['systemctl', 'is-active', 'xcatha-compare'])).stdout.trim() !== 'activating';
+  await waitUntil(() => start(active).then(isIdle), limitMs, 'no test is under way');
+  const before = await verdict();
+  await active.run(['attrd_updater', '--private', '--name', 'xcatha-test-demand', '--update', randomUUID()]);
+  const isDone = async () => {
+    if ((await verdict()) !== before) return isIdle();
+    await start(passive, '--no-block');
+    await start(active);
+    return false;
+  };
+  await waitUntil(isDone, limitMs, 'a new verdict');
+  return status(active);
+}
+
+export async function becomesReady(t: Test, active: LabNode, passive: LabNode): Promise<void> {
+  const alarms = new Set<string>();
+  const isReady = async () => {
+    const { state, reasons } = await status(active);
+    for (const reason of reasons) alarms.add(reason);
+    return state === 'ready' || state === 'not-ready';
+  };
+  await waitUntil(isReady, limitMs, `${passive.name} has a verdict`);
+  t.same([...alarms], [], 'no alarm on the way');
+  for (const node of [active, passive]) {
+    const stdout = new RegExp(
+      `^readiness +${passive.name} is ready to fail over \\(tested \\d+ s ago\\)\nresources`,
+      'm',
+    );
+    t.match(await node.exec(['xcatha-setup', 'status']), { code: 0, stdout }, `status on ${node.name}`);
+  }
+  const isShown = async () => (await attributes(active)).join() === `${passive.name} yes`;
+  await t.resolves(waitUntil(isShown, limitMs, 'crm_mon shows it for the passive node alone'));
+}
+
+async function showAndClear(t: Test, damages: readonly Damage[], active: LabNode, passive: LabNode): Promise<void> {
+  const shell = (node: LabNode, text = '') => node.run(['sh', '-ec', `. /etc/profile.d/xcat.sh; ${text}`]);
+  for (const { onActive, make } of damages) await shell(active, onActive?.make).then(() => shell(passive, make));
+  const found = await retest(active, passive);
+  t.match(found, { code: 1, state: 'not-ready' });
+  for (const { what, reason } of damages) t.match(found.reasons.join('\n'), reason, what);
+  t.same(
+    found.reasons.filter((line) => !damages.some(({ reason }) => reason.test(line))),
+    [],
+    'nothing else',
+  );
+  t.match(await attributes(active), [new RegExp(`^${passive.name} no: .*standby-`)]);
+  t.match(await checkOutput(active, passive), /warning +nodes-ready /, 'check shows it too');
+  const move = await active.exec(['xcatha-failover', '--deactivate', '--force', '--dry-run']);
+  t.match(move, { code: 0, stderr: `${passive.name} is not ready` }, 'a move warns');
+  for (const { onActive, undo } of damages.toReversed())
+    await shell(passive, undo).then(() => shell(active, onActive?.undo));
+  // As a package would. Without its unit file, systemd has generated one from the init script.
+  await passive.run(['systemctl', 'daemon-reload']);
+  const { code, state, reasons } = await retest(active, passive);
+  t.same([code, state, reasons], [0, 'ready', []], 'after the repair');
+}
+
+export function readinessTests(engine: EngineName): void {
+  let site: Site;
+  let active: LabNode;
+  let passive: LabNode;
+
+  test('a new pair becomes ready without an alarm', async (t) => {
+    site = await Site.fresh(`readiness-${engine}`, (line) => t.comment(line), { engine });
+    await site.setUp('mn1');
+    await site.setUp('mn2');
+    active = await site.waitActive();
+    passive = site.other(active);
+    await active.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: limitMs });
+    await becomesReady(t, active, passive);
+  });
+
+  for (const [title, damages] of Object.entries(damagesFor(engine)))
+    test(title, (t) => showAndClear(t, damages, active, passive));
+
+  test('a firewall that opens the ports only for the virtual address is accepted', async (t) => {
+    const rules = [`ip daddr ${site.lab.vip} accept`, 'th dport { 53, 67, 69, 80, 3001, 3002 } drop'];
+    await passive.run([
+      'nft',
+      `table inet site { chain in { type filter hook input priority 0; ${rules.join('; ')}; }; }`,
+    ]);
+    t.match(await retest(active, passive), { code: 0, state: /^ready$/ });
+    await passive.run(['nft', 'delete table inet site']);
+    t.notMatch(await passive.run(['nft', 'list', 'tables']), 'xcatha_probe', 'the test leaves no rule');
+  });
+
+  test('after a move the other node is tested, and a removal ends the tests', async (t) => {
+    [active, passive] = [await site.move(passive.name), active];
+    await active.run(['crm_resource', '--wait', '--timeout=180s'], { timeoutMs: limitMs });
+    await becomesReady(t, active, passive);
+    for (const node of [active, passive]) await node.run(['xcatha-setup', 'remove'], { timeoutMs: limitMs });
+    t.same(await attributes(active), []);
+    await site.lab.down();
+  });
+}

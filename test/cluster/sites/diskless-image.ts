@@ -1,0 +1,39 @@
+import type { LabNode } from '../../lab';
+import type { Site } from '../support/site';
+
+/** A diskless image, and where its files are. */
+export const image = { name: 'diskless', directory: '/install/netboot/diskless' } as const;
+
+/** The boot loaders in /tftpboot, which xCAT's packages would bring. */
+const loaders = ['pxelinux.0', 'xcat/pxelinux.0', 'xcat/xnba.kpxe'];
+
+/** In place of genimage and packimage. The files and the boot loaders are 64 KiB of zeros, which is enough for nodeset and for simulated nodes. */
+export async function generateImage(node: LabNode): Promise<void> {
+  const files = ['kernel', 'initrd-stateless.gz', 'rootimg.cpio.gz'].map((file) => `${image.directory}/${file}`);
+  await node.run(['mkdir', '-p', image.directory, '/tftpboot/xcat']);
+  await node.run(['truncate', '--size=64K', ...files, ...loaders.map((file) => `/tftpboot/${file}`)]);
+}
+
+export async function defineImage(site: Site, node: LabNode): Promise<void> {
+  await generateImage(node);
+  const system = ['imagetype=linux', 'osname=Linux', 'osvers=rhels8.6', 'osarch=x86_64', 'profile=compute'];
+  await site.xcat(
+    node,
+    'mkdef',
+    '-t',
+    'osimage',
+    image.name,
+    ...system,
+    'provmethod=netboot',
+    `rootimgdir=${image.directory}`,
+  );
+  await site.xcat(node, 'chtab', 'key=system', 'passwd.username=root', 'passwd.password=lab');
+}
+
+/** Makes DNS and DHCP serve all nodes, and has those of the range boot the image. */
+export async function provision(site: Site, node: LabNode, range: string): Promise<void> {
+  for (const command of ['makehosts', 'makedns -n', 'makedhcp -n', 'makedhcp -a']) {
+    await site.xcat(node, ...command.split(' '));
+  }
+  await site.xcat(node, 'nodeset', range, `osimage=${image.name}`);
+}

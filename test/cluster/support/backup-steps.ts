@@ -1,0 +1,100 @@
+import type { Test } from 'tap';
+import type { LabNode } from '../../lab';
+import { generousMs } from '../clients/client';
+import { addDynamicRange, type Late, learnLate } from '../clients/last-minute-changes';
+import { problemsOf } from './check-results';
+import { guideBlocks } from './guide-commands';
+import { Site, type SiteChoices } from './site';
+
+// Backup and restore by the commands of docs/guide/backup.md.
+
+export const backups = '/var/backups/xcat';
+export const limit = { timeoutMs: 600_000 };
+const tables = ['nodelist', 'hosts', 'mac', 'networks', 'noderes', 'passwd', 'policy', 'site'];
+
+/** The commands below a heading of the guide. */
+export function guideCommands(heading: string): string[] {
+  return guideBlocks('backup.md', heading).flat();
+}
+
+/** Runs a command line; returns all that it printed, and throws unless it ended with 0. */
+export function type(node: LabNode, line: string): Promise<string> {
+  return node.run(['sh', '-c', `exec 2>&1; ${line}`], limit);
+}
+
+/** Installs the guide's cron file, and runs its job as cron would. */
+export async function runNightlyJob(node: LabNode) {
+  for (const command of guideCommands('Backing up')) await type(node, `mkdir -p /etc/cron.d; ${command}`);
+  const job = (await node.readFile('/etc/cron.d/xcatha-backup')).replace(/^.* root /, '');
+  const { code, stdout, stderr } = await node.exec(['env', '-i', 'PATH=/usr/bin:/bin', 'sh', '-c', job], limit);
+  return { code, output: stdout + stderr };
+}
+
+/** A pair that is taken down when `t` ends, unless LAB_KEEP is set. */
+export async function freshSite(t: Test, name: string, choices: SiteChoices = {}): Promise<Site> {
+  const keep = Boolean(process.env.LAB_KEEP);
+  const site = await Site.fresh(name, (line) => t.comment(line), { ...choices, keep });
+  if (!keep) t.teardown(() => site.lab.down());
+  return site;
+}
+
+export async function tablesOf(site: Site, node: LabNode): Promise<string[]> {
+  const dumps = await site.xcat(node, 'sh', '-ec', 'for table; do tabdump "$table"; done', 'sh', ...tables);
+  return dumps.split('\n').sort();
+}
+
+/** The site's data that a restore must bring back. */
+export interface SiteData {
+  readonly late: Late;
+  readonly tables: readonly string[];
+  /** Root's client certificate, as an administrator's workstation has it. */
+  readonly credential: string;
+  readonly sshKey: string;
+}
+
+/** Creates data that exists only on the shared storage. */
+export async function createSiteData(site: Site, active: LabNode): Promise<SiteData> {
+  await addDynamicRange(site, active);
+  const late = await learnLate(site, active);
+  await site.xcat(active, 'chtab', 'key=system', 'passwd.username=root', 'passwd.password=it\'s "quoted", too');
+  await active.writeFile('/install/postscripts/site-script', '#!/bin/sh\n', 0o755);
+  return {
+    late,
+    tables: await tablesOf(site, active),
+    credential: await active.readFile('/root/.xcat/client-cred.pem'),
+    sshKey: await active.readFile('/root/.ssh/id_rsa'),
+  };
+}
+
+export async function assertRestored(t: Test, site: Site, active: LabNode, before: SiteData): Promise<void> {
+  t.same(await tablesOf(site, active), before.tables, 'the tables are equal');
+  t.match(await site.xcat(active, 'lsxcatd', '-d'), `dbengine=${site.engine.word}`);
+  await site.client.xcatAnswers(generousMs);
+  t.ok(await site.client.command(['tabdump', 'site'], before.credential), 'xcatd accepts the old certificate');
+  t.equal(await active.readFile('/root/.ssh/id_rsa'), before.sshKey, 'root has the old ssh key');
+  await site.letsRootIn(t, active);
+  t.equal(await active.run(['stat', '-c', '%a', '/install/postscripts/site-script']), '755\n');
+  await before.late.isKnown(t, active, site);
+  t.same(await problemsOf(active), [], 'check finds no problem');
+}
+
+/** Deletes everything on the shared storage, under the running management node. */
+export async function loseStorage(site: Site, node: LabNode): Promise<void> {
+  // A daemon may create a file while its directory is being deleted.
+  await node.run(['sh', '-c', 'rm -rf "$1" || rm -rf "$1" || rm -rf "$1"', 'sh', site.directory]);
+}
+
+/** Starts a restore, and kills it as soon as a step has begun. */
+export async function killRestore(node: LabNode, step: string): Promise<void> {
+  const begun = `grep -qs '"step": "${step}"' /var/lib/xcatha/journal.json`;
+  const restore = `xcatha-setup restore ${backups}`;
+  await type(node, `${restore} & while kill -0 $! && ! ${begun}; do sleep 0.05; done; kill -9 $!`);
+}
+
+/** Follows the guide for hosts that are still set up. `beforeRestore` runs just before the last command. */
+export async function restoreInPlace(node: LabNode, beforeRestore = async () => {}): Promise<string> {
+  const commands = guideCommands('The hosts are still set up');
+  for (const command of commands.slice(0, -1)) await type(node, command);
+  await beforeRestore();
+  return type(node, commands.at(-1) ?? '');
+}

@@ -1,0 +1,30 @@
+import type { LabNode } from '../../lab';
+import type { Site } from './site';
+
+/** What one check of `xcatha-setup check` found. */
+export interface Finding {
+  readonly id: string;
+  readonly state: string;
+  readonly evidence: string;
+  readonly advice: string;
+}
+
+/** Everything that `xcatha-setup check` finds on a node, without the aliases of earlier releases. */
+export async function check(node: LabNode): Promise<Finding[]> {
+  const { stdout, stderr } = await node.exec(['xcatha-setup', 'check', '--json'], { timeoutMs: 120_000 });
+  if (stderr !== '') throw new Error(stderr);
+  return (JSON.parse(stdout) as Finding[]).filter((finding) => !('replacedBy' in finding));
+}
+
+/** The findings whose state is problem or unknown. */
+export async function problemsOf(node: LabNode): Promise<string[]> {
+  return (await check(node))
+    .filter(({ state }) => state === 'problem' || state === 'unknown')
+    .map(({ id, evidence }) => `${id}: ${evidence}`);
+}
+
+/** Starts the time service. A container cannot set the clock, so a stand-in for timedatectl says that it is synchronised. */
+export async function pretendClockIsSynchronised(site: Site, node: LabNode): Promise<void> {
+  await node.writeFile('/usr/local/bin/timedatectl', '#!/bin/sh\necho yes\n', 0o755);
+  await node.run(['systemctl', '--quiet', 'enable', '--now', site.names.ntp]);
+}
