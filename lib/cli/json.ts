@@ -1,10 +1,10 @@
 import { messageOf } from '../ocf/failure';
+import { notJoined, outdatedNodes } from '../runner/membership';
 import { SetupFailure } from '../runner/refusal';
 import type { Reporter, StepResult } from '../runner/reporter';
 import { hasWork } from '../runner/runner';
 import { detailOf, type SetupContext } from '../runner/step';
 import type { PreparedSetup } from '../setup/setup';
-import { notJoined, outdatedNodes } from '../transfer/membership';
 import { withStepAliases } from './compat';
 import { type PlanLine, planLines } from './plan';
 

@@ -1,9 +1,9 @@
 import { mkdirSync } from 'node:fs';
-import type { Answered } from '../check/readiness/answer';
 import { uptimeSeconds } from '../host/clock';
 import { bootId } from '../host/run-state';
 import { Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, messageOf, succeeds } from '../ocf/failure';
+import type { Answered } from '../readiness/answer';
 import { recallState, stateDirectory } from '../readiness/cache';
 import { refreshReport } from '../readiness/comparison/refresh';
 import {
@@ -62,7 +62,8 @@ async function testIfDue(say: (line: string) => void, deadline: Deadline): Promi
   if (!isTestDue(last, demands, uptimeSeconds())) return;
   // The test waits for the active node, and a check that has asked for a new listing must not wait for both.
   await succeeds(refreshReport(undefined, deadline));
-  await (await import('../check/readiness/test.js')).testReadiness(last, demands, say, deadline);
+  const checks = await import('../check/inspect.js');
+  await (await import('../readiness/test.js')).testReadiness(checks, last, demands, say, deadline);
 }
 
 export function isTestDue(last: Verdict | undefined, demands: readonly string[], uptime: number): boolean {
@@ -103,5 +104,5 @@ async function answerIfAsked(activeSince: number, deadline: Deadline): Promise<v
   if (last && fresh.size + silent.length === 0) return;
   // The test compares the hosts as they are now. If this fails, so does the refresh at the end of the run, which reports it.
   if (fresh.size > 0) await succeeds(refreshReport({}, deadline));
-  await (await import('../check/readiness/answer.js')).answerRequests({ activeSince, last, fresh, silent }, deadline);
+  await (await import('../readiness/answer.js')).answerRequests({ activeSince, last, fresh, silent }, deadline);
 }

@@ -25,7 +25,7 @@ import { askActiveNode } from '../../runner/relay/active-node';
 import type { RelayRequests } from '../../runner/relay/protocol';
 import { checkPlan, performSteps, undoSteps } from '../../runner/runner';
 import { type Preliminary, type RemovalStep, type Step, StepPlan, type StepRun } from '../../runner/step';
-import { leaveSharedDirectory } from '../../transfer/membership';
+import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSet } from '../../xcat/records/local-set';
 import { demote, drbdadm, localDrbdState, promoteAlone, takeDown } from './control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';

@@ -8,6 +8,7 @@ import { Deadline } from '../../ocf/deadline';
 import { savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { readdressRunning } from '../../readdressing/service-files';
+import { outdatedText } from '../../runner/membership';
 import {
   type ExtraVip,
   isActiveHere,
@@ -17,7 +18,6 @@ import {
   StepPlan,
 } from '../../runner/step';
 import { replacementsAmong } from '../../services/data/peer-addresses';
-import { outdatedText } from '../../transfer/membership';
 import { vipState } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';
 import { make, type Row, readSite, readTable } from '../../xcat/client';

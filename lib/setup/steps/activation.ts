@@ -16,6 +16,7 @@ import { networkServices, restartTftp, startXcatd, stopServices } from '../../lo
 import { Deadline } from '../../ocf/deadline';
 import { hostsRecord } from '../../role-state/hosts-entries';
 import { keysRecord } from '../../role-state/root-keys';
+import { staysStopped } from '../../runner/membership';
 import {
   isActiveHere,
   needsActivation,
@@ -26,7 +27,6 @@ import {
   StepPlan,
 } from '../../runner/step';
 import { claimant, releaseOwnership } from '../../shared-data/owner';
-import { staysStopped } from '../../transfer/membership';
 import { mergeIntoShared } from '../../transfer/switch/covered';
 import { patienceMs, requireNoWriters } from '../../transfer/switch/writers';
 import { currentAttachments } from '../../xcat/attached';

@@ -29,6 +29,7 @@ import {
 import { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { roleStateDirectory } from '../../role-state/role-state';
+import { staysStopped } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { unitsOf } from '../../services/catalogue';
 import { sharedServiceDirectories } from '../../services/data/directories';
@@ -53,7 +54,6 @@ import {
   removeRecord,
   rsyncFlagsFor,
 } from '../../transfer/copy';
-import { staysStopped } from '../../transfer/membership';
 import { localSize, outageText, sizeText, spaceProblem, walkMs } from '../../transfer/space';
 import { listLocal } from '../../transfer/switch/covered';
 import { ignoreInCopies, recordListing } from '../../transfer/switch/listing';

@@ -13,7 +13,7 @@ import { clearFailedDrill } from '../../readiness/failed-drill';
 import { askActiveNode } from '../../runner/relay/active-node';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { removeRecord } from '../../transfer/copy';
-import { leaveSharedDirectory } from '../../transfer/membership';
+import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSet, writeLocalSet } from '../../xcat/records/local-set';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { pendingSetupId } from '../compat/pending-options';

@@ -6,9 +6,9 @@ import { type Attachment, attachmentState } from '../../host/storage/attachment'
 import { visibleTree } from '../../host/storage/local-tree';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
+import { isUnstarted } from '../../runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { existsOnStorage } from '../../transfer/copy';
-import { isUnstarted } from '../../transfer/membership';
 import { collectCovered, localChangesText } from '../../transfer/switch/covered';
 import { intoLocal, mergeLateChanges } from '../../transfer/switch/late-changes';
 import { awaitWriters, foreignWriters, patienceMs, type WaitIo, writersText } from '../../transfer/switch/writers';

@@ -15,9 +15,9 @@ import { savedProgress, writeCopyProgress } from '../../journal/removal-progress
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib } from '../../pacemaker/access';
+import { allowedNodes, isUnstarted, outdatedText, staysStopped } from '../../runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { configuredServices } from '../../services/required/role-services';
-import { allowedNodes, isUnstarted, outdatedText, staysStopped } from '../../transfer/membership';
 import { addToManifest } from '../../xcat/records/manifest';
 import { collectLateFiles } from './late-files';
 

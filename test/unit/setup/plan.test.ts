@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Journal } from '../../../lib/journal/journal';
+import { allowedNodes, notJoined } from '../../../lib/runner/membership';
 import { needsActivation } from '../../../lib/runner/step';
 import { plan, removalPlan } from '../../../lib/setup/plan';
-import { allowedNodes, notJoined } from '../../../lib/transfer/membership';
 import { options, record, sampleContext } from './samples';
 
 test('the data is copied first, the copy is changed, and DNS and DHCP are stopped last', async (t) => {

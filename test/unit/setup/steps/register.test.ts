@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'tap';
+import { outdatedNodes } from '../../../../lib/runner/membership';
 import { register } from '../../../../lib/setup/steps/register';
-import { outdatedNodes } from '../../../../lib/transfer/membership';
 import { record, sampleContext } from '../samples';
 
 test('nothing is registered that a node with release 3e3a6b7 cannot run', async (t) => {

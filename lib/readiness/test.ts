@@ -1,35 +1,43 @@
 import { randomUUID } from 'node:crypto';
-import { clusterSituation } from '../../cluster/state/situation';
-import { type Finding, findingText, listText } from '../../findings/finding';
-import { uptimeSeconds } from '../../host/clock';
-import { blockedPorts, expectProbes, stopExpectingProbes } from '../../host/network/firewall-probe';
-import { isIPv4 } from '../../host/network/ip-address';
-import { ownAddressBeside } from '../../host/network/virtual-address';
-import { isInstalled } from '../../host/programs/run';
-import { bootId } from '../../host/run-state';
-import { fact, valueIfKnown } from '../../inspection/fact';
-import { type Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf, succeeds } from '../../ocf/failure';
-import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
-import { pendingComparison } from '../../readiness/comparison/checks';
-import { publishedComparison } from '../../readiness/comparison/facts';
-import { type ExchangeResult, readinessQuestions } from '../../readiness/facts';
-import { isIncomplete, publishRequest, publishVerdict, readAnswer, type Verdict } from '../../readiness/messages';
-import { probedPorts, readNeeds, unknownNeeds } from '../../readiness/needs';
-import { portsClosedOnBoth } from '../../readiness/web-server';
-import { attachedSet } from '../../xcat/attached';
-import { checkQuestions } from '../inspect';
-import { judgeComparison, reasonsNotReady } from './judge';
+import { clusterSituation } from '../cluster/state/situation';
+import { type Finding, findingText, listText } from '../findings/finding';
+import { uptimeSeconds } from '../host/clock';
+import { blockedPorts, expectProbes, stopExpectingProbes } from '../host/network/firewall-probe';
+import { isIPv4 } from '../host/network/ip-address';
+import { ownAddressBeside } from '../host/network/virtual-address';
+import { isInstalled } from '../host/programs/run';
+import { bootId } from '../host/run-state';
+import { fact, valueIfKnown } from '../inspection/fact';
+import { type Deadline, waitUntil } from '../ocf/deadline';
+import { messageOf, succeeds } from '../ocf/failure';
+import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
+import { attachedSet } from '../xcat/attached';
+import { pendingComparison } from './comparison/checks';
+import { publishedComparison } from './comparison/facts';
+import { type ExchangeResult, readinessQuestions } from './facts';
+import { type CheckFinder, judgeComparison, type Questions, reasonsNotReady, type TestFacts } from './judge';
+import { isIncomplete, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
+import { probedPorts, readNeeds, unknownNeeds } from './needs';
+import { portsClosedOnBoth } from './web-server';
 
 /** How long to wait for an answer: one period of the active node's timer, plus time for its work. */
 const answerMs = 70_000;
 const moveMs = 15_000;
 
+/** What the test uses of `xcatha-setup check`, which is in a higher layer. */
+interface Checks<Known> {
+  checkQuestions(
+    deadline: Deadline,
+  ): Questions<Known> & Questions<Omit<TestFacts, keyof ReturnType<typeof readinessQuestions>>>;
+  readonly checkNamed: CheckFinder<Known>;
+}
+
 /**
  * Tests this passive node and publishes the verdict. Does nothing unless the group runs on another node, or while xcatha-setup runs here,
  * because the findings would describe a transient state. @throws Failure as runOk.
  */
-export async function testReadiness(
+export async function testReadiness<Known>(
+  { checkQuestions, checkNamed }: Checks<Known>,
   last: Verdict | undefined,
   demands: readonly string[],
   say: (line: string) => void,
@@ -50,11 +58,8 @@ export async function testReadiness(
   if (attachedSet() || (await site.atWork()) !== undefined) return;
   const at = Math.round(Date.now() / 1000);
   const comparison = fact(() => publishedComparison(cluster, deadline));
-  const faults = await reasonsNotReady({
-    ...site,
-    ...readinessQuestions(exchanged, cluster, settings, deadline),
-    comparison,
-  });
+  const questions = { ...site, ...readinessQuestions(exchanged, cluster, settings, deadline), comparison };
+  const faults = await reasonsNotReady(questions, checkNamed);
   const compared = valueIfKnown(await comparison());
   if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
   const { blocked } = exchanged;

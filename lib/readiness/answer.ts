@@ -1,15 +1,15 @@
-import { uptimeSeconds } from '../../host/clock';
-import { sendProbes } from '../../host/network/firewall-probe';
-import { valueIfKnown } from '../../inspection/fact';
-import { siteQuestions } from '../../inspection/questions';
-import type { Deadline } from '../../ocf/deadline';
-import { succeeds } from '../../ocf/failure';
-import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
-import { saveState } from '../../readiness/cache';
-import { readReadiness } from '../../readiness/exchange';
-import { publishAnswer, type TestRequest, withdrawReadiness } from '../../readiness/messages';
-import { probedPorts, publishNeeds } from '../../readiness/needs';
-import { isExemptFromReporting } from '../../readiness/verdict';
+import { uptimeSeconds } from '../host/clock';
+import { sendProbes } from '../host/network/firewall-probe';
+import { valueIfKnown } from '../inspection/fact';
+import { siteQuestions } from '../inspection/questions';
+import type { Deadline } from '../ocf/deadline';
+import { succeeds } from '../ocf/failure';
+import { nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
+import { saveState } from './cache';
+import { readReadiness } from './exchange';
+import { publishAnswer, type TestRequest, withdrawReadiness } from './messages';
+import { probedPorts, publishNeeds } from './needs';
+import { isExemptFromReporting } from './verdict';
 
 /** For each passive node, the last request that the active node answered, and when (in seconds since boot). */
 export interface Answered {

@@ -1,13 +1,13 @@
-import { ageText, type Finding } from '../../findings/finding';
-import { NotApplicable, valueIfKnown } from '../../inspection/fact';
-import type { Check } from '../../inspection/questions';
-import { promotionObstacles } from '../../inspection/rules/fence-peer';
-import { messageOf } from '../../ocf/failure';
-import { takeoverChecks } from '../../readiness/comparison/checks';
-import type { ReadinessFacts } from '../../readiness/facts';
-import { staleSeconds } from '../../readiness/messages';
-import { readinessRules } from '../../readiness/rules';
-import { type CheckFacts, checkNamed } from '../inspect';
+import { ageText, type Finding } from '../findings/finding';
+import { NotApplicable, valueIfKnown } from '../inspection/fact';
+import type { Check } from '../inspection/questions';
+import { promotionObstacles } from '../inspection/rules/fence-peer';
+import { messageOf } from '../ocf/failure';
+import { takeoverChecks } from './comparison/checks';
+import type { ComparisonFacts } from './comparison/facts';
+import type { ReadinessFacts } from './facts';
+import { staleSeconds } from './messages';
+import { readinessRules } from './rules';
 
 /** The checks of `xcatha-setup check` that determine whether a passive node is ready. */
 const checks = [
@@ -28,16 +28,23 @@ const checks = [
 /** For these checks only a problem counts: their warnings do not prevent a takeover. */
 const checksForProblems = ['tools-installed', 'selinux', 'names-resolution'];
 
-export type TestFacts = CheckFacts & ReadinessFacts;
-type Rule = (facts: TestFacts) => Finding[];
-type Questions = { readonly [Name in keyof TestFacts]: () => Promise<TestFacts[Name]> };
+/** Finds a check of `xcatha-setup check`. `Known` is the type of its facts, some of which come from the layers above this one. */
+export type CheckFinder<Known> = (id: string) => Check<Known>;
+export type Questions<Known> = { readonly [Name in keyof Known]: () => Promise<Known[Name]> };
 
-const rules: readonly (readonly [id: string, rule: Rule])[] = [
-  ...[...checks.map(checkNamed), ...takeoverChecks].map((one) => ofCheck(one, ['unknown', 'warning', 'problem'])),
-  ...checksForProblems.map((id) => ofCheck(checkNamed(id), ['problem'])),
-  ['drbd-settings', ownPromotion],
-  ...Object.entries(readinessRules),
-];
+export type TestFacts = ComparisonFacts & ReadinessFacts;
+type Rule<Known> = readonly [id: string, evaluate: (facts: Known) => Finding[]];
+
+function rulesWith<Known>(checkNamed: CheckFinder<Known>): Rule<Known & TestFacts>[] {
+  return [
+    ...[...checks.map(checkNamed), ...takeoverChecks].map((one) =>
+      ofCheck<Known & TestFacts>(one, ['unknown', 'warning', 'problem']),
+    ),
+    ...checksForProblems.map((id) => ofCheck(checkNamed(id), ['problem'])),
+    ['drbd-settings', ownPromotion],
+    ...Object.entries(readinessRules),
+  ];
+}
 
 /** The other nodes cannot see this node's handler, or its host name. */
 function ownPromotion(facts: TestFacts): Finding[] {
@@ -45,16 +52,19 @@ function ownPromotion(facts: TestFacts): Finding[] {
   return cluster ? promotionObstacles(cluster, cluster.node) : [];
 }
 
-function ofCheck({ id, judge }: Check<CheckFacts>, counted: readonly Finding['severity'][]): [id: string, rule: Rule] {
+function ofCheck<Known>({ id, judge }: Check<Known>, counted: readonly Finding['severity'][]): Rule<Known> {
   return [id, (facts) => [judge(facts)].filter(({ severity }) => counted.includes(severity))];
 }
 
 /** Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. */
-export async function reasonsNotReady(questions: Questions): Promise<Finding[]> {
+export async function reasonsNotReady<Known>(
+  questions: Questions<Known> & Questions<TestFacts>,
+  checkNamed: CheckFinder<Known>,
+): Promise<Finding[]> {
   const answers = new Map<PropertyKey, unknown>();
   const reasons = new Map<string, Finding>();
-  for (const [id, rule] of rules) {
-    for (const finding of await evaluateRule(rule, questions, answers))
+  for (const [id, rule] of rulesWith(checkNamed)) {
+    for (const finding of await evaluateRule(rule, questions as Questions<Known & TestFacts>, answers))
       reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
   }
   return [...reasons.values()];
@@ -78,7 +88,7 @@ export function judgeComparison(
 }
 
 class Unanswered extends Error {
-  constructor(readonly question: keyof TestFacts) {
+  constructor(readonly question: string) {
     super(question);
   }
 }
@@ -87,9 +97,13 @@ class Unanswered extends Error {
  * Evaluates a rule, gathering only the facts that it reads: the others cost time, and some would query the database or the virtual address.
  * A rule is a pure function, so it is simply run again after each missing fact has been fetched.
  */
-async function evaluateRule(rule: Rule, questions: Questions, answers: Map<PropertyKey, unknown>): Promise<Finding[]> {
-  const facts = new Proxy({} as TestFacts, {
-    get(_target, name: keyof TestFacts) {
+async function evaluateRule<Known extends object>(
+  rule: (facts: Known) => Finding[],
+  questions: Questions<Known>,
+  answers: Map<PropertyKey, unknown>,
+): Promise<Finding[]> {
+  const facts = new Proxy({} as Known, {
+    get(_target, name: string) {
       if (answers.has(name)) return answers.get(name);
       throw new Unanswered(name);
     },
@@ -101,7 +115,7 @@ async function evaluateRule(rule: Rule, questions: Questions, answers: Map<Prope
       if (error instanceof NotApplicable) return [];
       if (!(error instanceof Unanswered))
         return [{ severity: 'unknown', evidence: `a test failed: ${messageOf(error)}` }];
-      answers.set(error.question, await questions[error.question]());
+      answers.set(error.question, await questions[error.question as keyof Known]());
     }
   }
 }

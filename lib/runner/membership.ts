@@ -1,7 +1,6 @@
-import type { RemovalContext, SetupContext } from '../runner/step';
-import { copiedBackFile, manifestFile } from '../xcat/records/manifest';
-import { nodeRecordFile } from '../xcat/records/node-record';
-import { existsOnStorage, moveTree, removeRecord } from './copy';
+import type { SetupContext } from './step';
+
+// Which nodes have been set up, and where the group may therefore run.
 
 /** The nodes that are to be set up, and have not been; this node counts as joined. */
 export function notJoined({ nodes, clusterNodes, records, node }: SetupContext): string[] {
@@ -45,15 +44,4 @@ export function outdatedText(context: SetupContext): string | undefined {
   const names = outdatedNodes(context).join(', ');
   const advice = 'upgrade xcatha there, then run xcatha-setup there';
   return names ? `registration waits for: ${names}, last set up with an older xcatha; ${advice}` : undefined;
-}
-
-/** Performs the part of leaving that needs the shared directory. Returns whether that has ended the data set. */
-export async function leaveSharedDirectory(context: RemovalContext): Promise<boolean> {
-  const { directory, node, manifest, takesData, hold } = context;
-  if (context.withoutStorage) return false;
-  await removeRecord(nodeRecordFile(directory, node).path);
-  const ends = takesData && manifest !== undefined && (await existsOnStorage(directory, manifestFile(directory).path));
-  if (ends) await moveTree(manifestFile(directory).path, copiedBackFile(directory).path);
-  if (takesData) await hold.release();
-  return ends;
 }

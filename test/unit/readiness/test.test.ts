@@ -1,20 +1,16 @@
 import { test } from 'tap';
-import { judgeComparison, reasonsNotReady, type TestFacts } from '../../../../lib/check/readiness/judge';
-import { minimumClockOffset } from '../../../../lib/check/readiness/test';
-import { operations } from '../../../../lib/cluster/state/history';
-import { isTestDue } from '../../../../lib/daemons/compare';
-import type { Verdict } from '../../../../lib/readiness/messages';
-import { type Needs, publicPorts, unknownNeeds } from '../../../../lib/readiness/needs';
-import { readinessRules } from '../../../../lib/readiness/rules';
-import {
-  isExemptFromReporting,
-  type Published,
-  readinessOf,
-  withoutFailedDrill,
-} from '../../../../lib/readiness/verdict';
-import { drbdFacts } from '../drbd-samples';
-import { comparison } from '../reports';
-import { clusterOf, lossForecast, passiveFacts } from '../samples';
+import { checkNamed } from '../../../lib/check/inspect';
+import { operations } from '../../../lib/cluster/state/history';
+import { isTestDue } from '../../../lib/daemons/compare';
+import { judgeComparison, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
+import type { Verdict } from '../../../lib/readiness/messages';
+import { type Needs, publicPorts, unknownNeeds } from '../../../lib/readiness/needs';
+import { readinessRules } from '../../../lib/readiness/rules';
+import { minimumClockOffset } from '../../../lib/readiness/test';
+import { isExemptFromReporting, type Published, readinessOf, withoutFailedDrill } from '../../../lib/readiness/verdict';
+import { drbdFacts } from '../check/drbd-samples';
+import { comparison } from '../check/reports';
+import { clusterOf, lossForecast, passiveFacts } from '../check/samples';
 
 const service = { programs: [], users: [], groups: [] };
 const needs: Needs = {
@@ -78,7 +74,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
   };
   const asked: string[] = [];
   const questions = Object.entries(facts).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
-  const reasons = await reasonsNotReady(Object.fromEntries(questions));
+  const reasons = await reasonsNotReady(Object.fromEntries(questions), checkNamed);
   return { asked, reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
 }
 
