@@ -1,6 +1,6 @@
-import { fenceForm } from './cluster/configuration/fencing';
 import { formats } from './cluster/configuration/render';
 import type { FileSystemRequest } from './cluster/configuration/storage';
+import { fenceForm } from './cluster/fencing/request';
 import type { Retired } from './cluster/state/retired';
 import { absolutePathProblem, trimSlash } from './host/files/paths';
 import { hostNameProblem } from './host/names/hostname';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { waitsForFencing } from '../cluster/change/early-fencing';
-import { fencesOf } from '../cluster/configuration/fencing';
 import { checkTemplates } from '../cluster/configuration/render';
 import { network } from '../cluster/configuration/resources';
+import { fencesOf } from '../cluster/fencing/request';
+import { reviewFencing } from '../cluster/fencing/review';
 import { bannedNodes, registeredParameters, waitsForLastNode } from '../cluster/state/group';
 import { mountedElsewhere, resolveStorage } from '../cluster/state/storage';
 import {
@@ -29,7 +29,7 @@ import { isIPv4, sameNetwork } from '../host/network/ip-address';
 import type { AttachMode } from '../host/storage/attachment';
 import { mountAt } from '../host/storage/mounts';
 import { requiredValue, valueIfKnown, valueOrSkip } from '../inspection/fact';
-import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
+import { requiredCluster } from '../inspection/facts/cluster';
 import { clusterAddresses } from '../inspection/facts/host-addresses';
 import type { StorageFacts } from '../inspection/facts/shared-directory';
 import { usefulTools } from '../inspection/facts/tools';
@@ -90,8 +90,7 @@ import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';
 import { databasePassword } from './database-preflight';
-import { reviewFencing } from './fencing';
-import { preliminaryFencingStep } from './preliminary';
+import { isStorageHeldBack, preliminaryFencingStep } from './early-fencing';
 import { disagreements, resolveOptions } from './resolve-options';
 import { softwareProblems } from './software-preflight';
 
@@ -511,13 +510,6 @@ function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readon
   const firstBeside = ({ nic, ip, prefix }: HeldAddress) =>
     own.find((other) => other.nic === nic && other.prefix === prefix && sameNetwork(other.ip, ip, prefix));
   return own.filter((address) => firstBeside(address) === address).map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
-}
-
-/** Whether the resource of --after cannot mount the directory, because the cluster has no fencing yet. */
-async function isStorageHeldBack(site: Site, { after }: SetupOptions, { cib }: Cluster): Promise<boolean> {
-  if (after === undefined || !waitsForFencing(cib)) return false;
-  const storage = valueIfKnown(await site.storage());
-  return storage?.ownFileSystem !== undefined || storage?.kind === 'absent';
 }
 
 /** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */

@@ -1,5 +1,5 @@
-import { fenceProblem, secondDeviceProblem } from '../cluster/configuration/fencing';
 import { fileSystemProblems } from '../cluster/configuration/storage';
+import { fenceProblems } from '../cluster/fencing/request';
 import { features } from '../features/features';
 import { printable } from '../ocf/parameters';
 import {
@@ -98,19 +98,4 @@ export function optionsKey(options: SetupOptions): string {
     ...compared.filter(([, row]) => !row.repeats).flatMap(wordsOf),
     ...compared.filter(([, row]) => row.repeats).flatMap(wordsOf),
   ].join(' ');
-}
-
-/** Returns the problems with the fencing options, individually and in combination. */
-export function fenceProblems({ fences = [], sbd, fencing }: Options): string[] {
-  const problems = fences.flatMap((text) => {
-    const problem = fenceProblem(text);
-    // Not the whole text: there may be a password in it.
-    return problem ? [`--fence "${printable(text.split(':')[0] ?? '')}" ${problem}`] : [];
-  });
-  const together = secondDeviceProblem(fences);
-  if (together) problems.push(`--fence ${together}`);
-  const given = [...(fences.length > 0 ? ['--fence'] : []), ...(sbd ? ['--sbd'] : [])];
-  if (given.length > 0 && fencing === false)
-    problems.push(`${given[0]} and --no-fencing contradict each other: give one of them`);
-  return problems;
 }

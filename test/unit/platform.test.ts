@@ -39,8 +39,8 @@ const notUsed: Readonly<Record<string, string>> = {
   'lib/inspection/rules/host.ts': 'NTPSynchronized=yes',
   'lib/xcat/database-servers.ts': 'pg_ctlcluster',
   // Values.
-  'lib/cluster/configuration/arbiter.ts': '-1',
   'lib/cluster/fencing/plan.ts': '-1',
+  'lib/cluster/fencing/levels.ts': '-1',
 };
 
 const ownOptions = Object.values(optionTable).flatMap(({ flags }) => flags.match(/(?<!\w)--?\w[\w-]*/g) ?? []);

@@ -36,8 +36,8 @@ import {
   sortedByName,
 } from '../configuration/model';
 import { services, shareddata } from '../configuration/resources';
+import { arbiterResources, type Edits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
 import { isPromoted } from '../state/drbd';
-import { arbiterResources, type Edits, editDevices, editFailureTimeouts, editLevels } from './fencing-changes';
 import { adaptPing } from './ping-attribute';
 
 /** The differences collected while the model is compared with the CIB. */

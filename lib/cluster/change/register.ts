@@ -8,12 +8,11 @@ import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
 import { buildModel, type ClusterOptions, type Companion, filesystemId, pingId } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
+import { type Edits, editFailureTimeouts } from '../fencing/edits';
+import { examineFencing, type FencingRequest, requireValues } from '../fencing/review';
 import { optInCluster, registeredParameters } from '../state/group';
 import { hasOldRoles, resolveStorage } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, merge, verifyDraft } from './draft';
-import { type Edits, editFailureTimeouts } from './fencing-changes';
-import { examineFencing, type FencingRequest } from './fencing-requirements';
-import { requireValues } from './read-back';
 import { type Reconciled, reconcile } from './reconcile';
 
 /** What is to be registered. */

@@ -15,12 +15,12 @@ import { isArbiterId } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
-import { isArbitrated, isGenerated } from '../fencing/plan';
+import { addedParameters, arbiterResources, levelXml } from '../fencing/edits';
+import { isArbitrated, isGenerated } from '../fencing/levels';
 import { followerIds, furtherPartIds } from '../state/followers';
 import { retiredSharesId } from '../state/retired';
 import { clusterSituation } from '../state/situation';
 import { changeCib, type Draft, deleteElements, merge } from './draft';
-import { addedParameters, arbiterResources, levelXml } from './fencing-changes';
 import { writeStopped } from './resource-settings';
 
 export interface UnregistrationRequest {

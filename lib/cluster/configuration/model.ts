@@ -8,9 +8,9 @@ import {
   powerOnAttribute,
 } from '../../pacemaker/fencing/devices';
 import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
-import { arbitratedDevices } from '../fencing/plan';
-import { plannedFencing } from './arbiter';
-import type { FenceRequest } from './fencing';
+import { arbitratedDevices } from '../fencing/levels';
+import { plannedFencing } from '../fencing/plan';
+import type { FenceRequest } from '../fencing/request';
 import { isBesideGroup } from './followers';
 import {
   db,

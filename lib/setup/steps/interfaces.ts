@@ -1,5 +1,5 @@
-import { arbiterResources } from '../../cluster/change/fencing-changes';
 import { vip } from '../../cluster/configuration/resources';
+import { arbiterResources } from '../../cluster/fencing/edits';
 import type { HeldAddress } from '../../host/network/addresses';
 import { kernelNic, splitAlias } from '../../host/network/interfaces';
 import { virtualAddressIn } from '../../host/network/virtual-address';

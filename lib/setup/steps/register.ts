@@ -6,7 +6,7 @@ import {
 } from '../../cluster/change/register';
 import { movableStorage, pinStorage } from '../../cluster/change/storage-pin';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
-import { fencesOf } from '../../cluster/configuration/fencing';
+import { fencesOf } from '../../cluster/fencing/request';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { clusterSituation } from '../../cluster/state/situation';
@@ -32,7 +32,7 @@ const drafts = new WeakMap<SetupContext, RegistrationPlan>();
 
 /**
  * The first node registers the group, banned from the nodes that are not set up. Each further node lifts its ban. Either is one atomic
- * change of the cluster's configuration, which is not rolled back: the management node may run on this node at once (steps/used-data.ts).
+ * change of the cluster's configuration, which is not rolled back: the management node may run on this node at once (lib/runner/used-data.ts).
  */
 export const register: Step<{ readonly admitsNode: true }> = {
   id: 'register',

@@ -1,7 +1,7 @@
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
-import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
-import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
 import { buildModel, deviceMeta } from '../../../../lib/cluster/configuration/model';
+import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
+import type { FenceRequest } from '../../../../lib/cluster/fencing/request';
 import { type Cib, parseCib } from '../../../../lib/pacemaker/cib';
 import { type Level, readFencing } from '../../../../lib/pacemaker/fencing/topology';
 import { usual } from '../sources';

@@ -1,16 +1,15 @@
 import { test } from 'tap';
-import { addedParameters } from '../../../../lib/cluster/change/fencing-changes';
-import { requireFencing } from '../../../../lib/cluster/change/fencing-requirements';
 import { levelsWithoutArbiter, ownedObjects } from '../../../../lib/cluster/change/unregister';
-import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
-import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { formats, render } from '../../../../lib/cluster/configuration/render';
+import { addedParameters } from '../../../../lib/cluster/fencing/edits';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
+import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
+import type { FenceRequest } from '../../../../lib/cluster/fencing/request';
+import { fencingWarnings, requireFencing } from '../../../../lib/cluster/fencing/review';
 import { msgwaitIn, traitsIn } from '../../../../lib/cluster/fencing/traits';
 import type { Cib } from '../../../../lib/pacemaker/cib';
 import { deviceOf, readFencing } from '../../../../lib/pacemaker/fencing/topology';
-import { fencingWarnings } from '../../../../lib/setup/fencing';
 import { sectionOf, templates, usual } from '../sources';
 import {
   arbiter,

@@ -1,6 +1,5 @@
 import { test } from 'tap';
 import { generate } from '../../../../lib/cli/generate';
-import { waitsForFencing } from '../../../../lib/cluster/change/early-fencing';
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
@@ -10,6 +9,7 @@ import { drbdRecordValues, readDrbdRecord } from '../../../../lib/features/drbd/
 import { isFileOfSet, resourceText, withDisk } from '../../../../lib/features/drbd/resource-file';
 import { drbdClone, drbdObjects } from '../../../../lib/features/drbd/resources';
 import { parseCib } from '../../../../lib/pacemaker/cib';
+import { waitsForFencing } from '../../../../lib/setup/early-fencing';
 import { readOptions } from '../../../../lib/setup/read-options';
 import { cibText, failureOf, sectionOf, templates, usual } from '../../cluster/sources';
 

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { sbdFence } from '../../../../lib/cluster/configuration/fencing';
+import { sbdFence } from '../../../../lib/cluster/fencing/request';
 import { sbdDisks } from '../../../../lib/cluster/fencing/traits';
 
 const configuration = (device: string) => (file: string) =>

@@ -1,7 +1,6 @@
 import { test } from 'tap';
-import { requireValues } from '../../../../lib/cluster/change/read-back';
-import { fencingWarnings } from '../../../../lib/setup/fencing';
-import { cluster, device, ipmi, request } from '../fencing/clusters';
+import { fencingWarnings, requireValues } from '../../../../lib/cluster/fencing/review';
+import { cluster, device, ipmi, request } from './clusters';
 
 const wanted = [request('mn1', 'fence_ipmilan', { ip: '10.0.1.11', password: 'Grüße1' })];
 const stored = (password: string) => cluster([ipmi('fence-mn1', 'mn1', { ip: '10.0.1.11', password })]);

@@ -13,8 +13,8 @@ import {
 } from '../../pacemaker/cib';
 import { type Device, everyNode, fenceId, isArbiterId, powerOnAttribute } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
-import { skippedPowerOn } from '../configuration/arbiter';
 import { banInfix, deviceMeta } from '../configuration/model';
+import { skippedPowerOn } from './plan';
 
 // Changes to existing fencing levels and devices. These cannot be loaded from a template, which would replace the whole object.
 

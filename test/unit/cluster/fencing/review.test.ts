@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/change/fencing-requirements';
 import { requireSymmetry } from '../../../../lib/cluster/change/register';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
-import { plannedFencing } from '../../../../lib/cluster/configuration/arbiter';
-import type { FenceRequest } from '../../../../lib/cluster/configuration/fencing';
+import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
+import type { FenceRequest } from '../../../../lib/cluster/fencing/request';
+import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/fencing/review';
 import { allNodes, type Cib, parseCib } from '../../../../lib/pacemaker/cib';
 import { corosyncNodes, requireNodeNames } from '../../../../lib/pacemaker/corosync';
 import { readFencing } from '../../../../lib/pacemaker/fencing/topology';

@@ -7,7 +7,7 @@ import {
   readFence,
   secondDeviceProblem,
   strippedValueWarnings,
-} from '../../../../lib/cluster/configuration/fencing';
+} from '../../../../lib/cluster/fencing/request';
 import { Failure } from '../../../../lib/ocf/failure';
 
 test('a fencing device is read from its text, and its secret from a file', async (t) => {

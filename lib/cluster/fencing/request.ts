@@ -2,9 +2,12 @@ import { remedyText } from '../../findings/remedy';
 import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
+import { printable } from '../../ocf/parameters';
 import { everyNode, type Traits } from '../../pacemaker/fencing/devices';
-import { sbdDisks, sbdFiles } from '../fencing/traits';
-import { whyUnstorable } from './quoting';
+import { whyUnstorable } from '../configuration/quoting';
+import { sbdDisks, sbdFiles } from './traits';
+
+// Reads --fence and --sbd into the devices that they ask for.
 
 /** A fencing device to register. */
 export interface FenceRequest {
@@ -19,6 +22,13 @@ export interface FenceRequest {
   readonly traits?: Traits | undefined;
 }
 
+/** The values of --fence and --sbd. `fencing` is false with --no-fencing. */
+export interface FenceOptions {
+  readonly fences?: readonly string[];
+  readonly sbd?: boolean;
+  readonly fencing?: boolean;
+}
+
 /** The syntax of --fence. */
 export const fenceForm = 'NODE=AGENT:key=value,key=value';
 
@@ -27,6 +37,21 @@ const passwordKey = /^(passwd|password|pass|snmp_auth_passwd|snmp_priv_passwd|to
 
 /** All parameters in which fence agents take a secret. Those that are not passwords may be given directly, for use in scripts. */
 const secretKey = /pass(wd|word)?$|token$|secret|api_?key$|^community$/i;
+
+/** Returns the problems with the fencing options, individually and in combination. */
+export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): string[] {
+  const problems = fences.flatMap((text) => {
+    const problem = fenceProblem(text);
+    // Not the whole text: there may be a password in it.
+    return problem ? [`--fence "${printable(text.split(':')[0] ?? '')}" ${problem}`] : [];
+  });
+  const together = secondDeviceProblem(fences);
+  if (together) problems.push(`--fence ${together}`);
+  const given = [...(fences.length > 0 ? ['--fence'] : []), ...(sbd ? ['--sbd'] : [])];
+  if (given.length > 0 && fencing === false)
+    problems.push(`${given[0]} and --no-fencing contradict each other: give one of them`);
+  return problems;
+}
 
 /** Returns the syntax error in a --fence value, if any. */
 export function fenceProblem(text: string): string | undefined {
@@ -141,10 +166,7 @@ export function sbdFence(read: (file: string) => string | undefined = readTextFi
  * Returns the devices that the options name, with their secrets read from the files. Diskless SBD needs no device; the general fencing
  * check decides whether it is sufficient. @throws Failure `bad-option`, `fence-unknown`.
  */
-export function fencesOf(
-  { fences = [], sbd }: { fences?: readonly string[]; sbd?: boolean },
-  hasWatchdog = false,
-): FenceRequest[] {
+export function fencesOf({ fences = [], sbd }: FenceOptions, hasWatchdog = false): FenceRequest[] {
   const needsDevice = sbd && !(hasWatchdog && sbdDisks().length === 0);
   return [...fences.map(readFence), ...(needsDevice ? [sbdFence()] : [])];
 }
