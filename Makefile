@@ -44,7 +44,7 @@ OR_EXPLAIN := || { $(CHECK_CPU); exit 1; }
 
 .DEFAULT_GOAL := build
 .DELETE_ON_ERROR:
-.PHONY: help build runnable install uninstall deb rpm npm-tree lint format unit test test-ci test-all test-kernel sweep demo bench campaign campaign-report clean xcat-double
+.PHONY: help build runnable install uninstall deb rpm npm-tree lint format reference unit test test-ci test-all test-kernel sweep demo bench campaign campaign-report clean xcat-double
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -174,6 +174,9 @@ lint: node_modules ## check formatting and lint rules of all code, and the types
 
 format: node_modules ## rewrite the sources in the project's format
 	$(BIN)/biome check --write .
+
+reference: build/js/.stamp ## write docs/reference.md from the option and parameter tables
+	node build/js/packaging/documents/write-reference.js
 
 unit: build/js/.stamp ## run the unit tests (no root, no network)
 	node build/js/test/run.js unit

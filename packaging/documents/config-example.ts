@@ -4,7 +4,7 @@ import { sizeLimit } from '../../lib/host/files/text-file';
 import { bold, entry, italic, type Page, plain } from './roff';
 
 /** The rules of the file's format. */
-const introduction = [
+export const configRules = [
   `Options of xcatha-setup can be set in ${configFile}, or in the file given with --config.`,
   'Each line is "key = value"; keys are the long options without their hyphens, and options without a value take yes or no.',
   'A # starts a comment; quote a value that contains one. Keys and the values yes and no are case-insensitive.',
@@ -16,7 +16,7 @@ const introduction = [
 
 /** Returns an example file with every key commented out, each with its help text. */
 export function configExample(command: Command): string {
-  const about = introduction.map((line) => `# ${line}`);
+  const about = configRules.map((line) => `# ${line}`);
   const keys = settableOptions(command).flatMap((option) => [
     '',
     `# ${optionDescription(option, command)}`,
@@ -33,7 +33,7 @@ export function configPage(command: Command): Page {
     '.SH SYNOPSIS',
     bold(configFile),
     '.SH DESCRIPTION',
-    ...introduction.map(plain),
+    ...configRules.map(plain),
     '.SH KEYS',
     ...settableOptions(command).flatMap((option) =>
       entry(`${bold(option.name())} = ${italic(keyValue(option))}`, plain(optionDescription(option, command))),

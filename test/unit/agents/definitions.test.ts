@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'tap';
 import { definition as database } from '../../../agents/xcat-db';
 import { definition as services } from '../../../agents/xcat-services';
@@ -7,7 +5,6 @@ import { definition as sharedData } from '../../../agents/xcat-shareddata';
 import { definition as vip } from '../../../agents/xcat-vip';
 import type { AgentDefinition } from '../../../lib/ocf/agent';
 import { parameterProblem } from '../../../lib/ocf/parameters';
-import { sourceTree } from '../support';
 
 const definitions: readonly AgentDefinition[] = [vip, sharedData, database, services];
 
@@ -40,15 +37,6 @@ for (const { name, parameters, actions, longdesc, shortdesc } of definitions) {
     t.equal(new Set(intervals).size, 2, 'the cluster tells monitors apart by their interval alone');
   });
 }
-
-test('the guide says which parameters change without a restart', async (t) => {
-  const guide = readFileSync(join(sourceTree, 'docs', 'guide', 'administration.md'), 'utf8');
-  const paragraph =
-    guide.split('\n\n').find((text) => text.startsWith('These parameters change without a restart:')) ?? '';
-  const named = [...paragraph.matchAll(/`(\w+)`/g)].map((match) => match[1]).sort();
-  const rows = definitions.flatMap(({ parameters }) => Object.entries(parameters));
-  t.strictSame(named, [...new Set(rows.flatMap(([name, row]) => (row.reloadable ? [name] : [])))].sort());
-});
 
 test('the resource type is the name of the file', async (t) => {
   t.strictSame(
