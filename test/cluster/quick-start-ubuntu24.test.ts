@@ -23,7 +23,7 @@ quickStartTests({
   },
 
   async install({ lab }) {
-    const [discard] = quickStart('The cluster on Ubuntu');
+    const [discard] = quickStart('The cluster on Debian and Ubuntu');
     const [, installations = []] = quickStart('Install xcatha');
     const prepare = async (node: LabNode) => {
       // As the packages do.

@@ -97,7 +97,7 @@ test('the lab gets the commands of the quick start with its own addresses', asyn
     ],
     ['xcatha-setup'],
   ]);
-  t.match(quickStart('The cluster on Ubuntu')[1]?.join('\n'), /^ {4}ring0_addr: 10\.88\.0\.2$/m);
+  t.match(quickStart('The cluster on Debian and Ubuntu')[1]?.join('\n'), /^ {4}ring0_addr: 10\.88\.0\.2$/m);
   t.same(quickStart('Back up')[0], guideBlocks('backup.md', 'Backing up')[0], 'both pages have the same nightly job');
   t.throws(() => quickStart('Uninstall'), /quick-start.md has no commands below "Uninstall"/);
 });

@@ -15,7 +15,7 @@ export async function follow(node: LabNode, commands: readonly string[] = []): P
 
 /** Creates the cluster from the page's corosync.conf. Corosync and Pacemaker must not be running. */
 export async function createCluster(lab: Lab): Promise<void> {
-  const [, corosyncConf = [], makeKey, start] = quickStart('The cluster on Ubuntu');
+  const [, corosyncConf = [], makeKey, start] = quickStart('The cluster on Debian and Ubuntu');
   for (const node of lab.nodes) await node.writeFile('/etc/corosync/corosync.conf', `${corosyncConf.join('\n')}\n`);
   await follow(lab.node('mn1'), makeKey);
   await lab.node('mn1').run(['cp', '--archive', '/etc/corosync/authkey', '/shared']);
