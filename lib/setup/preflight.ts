@@ -5,23 +5,11 @@ import { fencesOf } from '../cluster/fencing/request';
 import { reviewFencing } from '../cluster/fencing/review';
 import { bannedNodes, registeredParameters, waitsForLastNode } from '../cluster/state/group';
 import { mountedElsewhere, resolveStorage } from '../cluster/state/storage';
-import {
-  type DrbdContext,
-  type DrbdSetup,
-  emptyReplicaProblem,
-  examineHandlers,
-  resolveDrbd,
-  spaceAfterFormat,
-  storageAfterFormat,
-  waitsForDrbd,
-  withDrbd,
-} from '../features/drbd/preflight';
-import { drbdClone } from '../features/drbd/resources';
-import { preliminaryDrbdStep } from '../features/drbd/steps';
 import { examineExtraVips } from '../features/extra-vips/preflight';
-import { resolveShares, type ShareFacts } from '../features/shares/preflight';
-import { resolveUnits } from '../features/units/preflight';
-import { type Finding, findingMessage, isProblem, listText } from '../findings/finding';
+import type { ProvidedStorage } from '../features/feature';
+import { storageFeature } from '../features/features';
+import { resolveExtras } from '../features/shares/preflight';
+import { type Finding, findingMessage, isProblem } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
 import type { HeldAddress } from '../host/network/addresses';
 import { addressPlacement } from '../host/network/claim';
@@ -85,7 +73,7 @@ import { Refusal, XcatMissing } from '../runner/refusal';
 import { relayedView } from '../runner/relay/active-node';
 import type { RelayedView } from '../runner/relay/protocol';
 import type { Waiting } from '../runner/reporter';
-import { type Extras, isNewHost, type Preliminary, type SetupContext } from '../runner/step';
+import { isNewHost, type Preliminary, type SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';
@@ -163,43 +151,41 @@ export async function preflight(
   const deadline = Deadline.in(lookMs);
   const site = setupQuestions(deadline, options);
   const host = await examineHost({ options, earlier, relayed, site, deadline, problems: new Problems() });
-  const { cluster, drbd, storage, problems } = host;
+  const { cluster, provided, storage, problems } = host;
   waiting("checking xCAT's tables, its database and its files");
   problems.add(...(await softwareProblems(options, valueIfKnown(await site.cfgloc()), deadline)));
   if (storage) return admit({ ...host, storage }, log);
   if (problems.any) throw problems.refusal();
-  return drbd ? preliminaryDrbdStep(options, cluster, drbd, earlier, log) : preliminaryFencingStep(options, cluster);
+  return provided ? provided.preliminaryStep(earlier, log) : preliminaryFencingStep(options, cluster);
 }
 
 /** Checks what does not depend on the data set. `storage` is undefined if a preliminary step must mount it. @throws XcatMissing; Refusal. */
 async function examineHost(survey: Survey) {
-  const { options, earlier, relayed, site, deadline, problems } = survey;
+  const { options, relayed, site, problems } = survey;
   const examined = await problems.attempt(() => examineCluster(survey));
   const placed = await problems.attempt(() => placeVip(site, options));
-  await problems.attempt(() => checkTemplates(options.templates, options.drbd === undefined ? [] : [drbdClone(false)]));
-  const unfinished = earlier?.unfinished ? earlier : undefined;
-  const drbd =
-    examined &&
-    (await problems.attempt(() => resolveDrbd(options, examined.cluster, unfinished, deadline, relayed?.drbdFile)));
+  const isProvided = storageFeature.isRequested(options);
+  await problems.attempt(() => checkTemplates(options.templates, isProvided ? [storageFeature.sampleResource()] : []));
+  const provided = examined && (await problems.attempt(() => storageFeature.examine({ ...survey, ...examined })));
   const needsFencing = examined !== undefined && (await isStorageHeldBack(site, options, examined.cluster));
-  const isUnmounted = needsFencing || waitsForDrbd(options, drbd);
+  const isUnmounted = needsFencing || (isProvided && !provided?.canBeExamined);
   const storage =
     relayed?.storage ??
-    (isUnmounted ? undefined : await problems.attempt(() => usableStorage(site, options.directory, drbd)));
+    (isUnmounted ? undefined : await problems.attempt(() => usableStorage(site, options.directory, provided)));
   const missing = await site.missingOfXcat();
   const installable = notInstalledReason() !== undefined;
   if (!problems.any && installable) throw new XcatMissing(missing);
   // What this run installs itself is not a problem.
   if (!installable || options.xcatInstall === undefined) problems.add(...missing);
   if (!examined || !placed || problems.any) throw problems.refusal();
-  return { ...survey, ...examined, ...placed, drbd, storage };
+  return { ...survey, ...examined, ...placed, provided, storage };
 }
 
 /** Checks that this node can create the data set, or join it, and builds the context. @throws Refusal. */
-async function admit(host: Host, log: Log): Promise<DrbdContext> {
+async function admit(host: Host, log: Log): Promise<SetupContext> {
   const { options, earlier, site, deadline, problems } = host;
   const { directory, database, restore } = options;
-  const { cluster, parameters, storage, drbd, address } = host;
+  const { cluster, parameters, storage, provided, address } = host;
   const { node, clusterNodes, cib } = cluster;
   const { manifest, origin } = storage;
   const member = withMembership(host, requiredValue(await site.ownSet()));
@@ -212,9 +198,7 @@ async function admit(host: Host, log: Log): Promise<DrbdContext> {
     : found;
 
   const engines = await examineDatabase(host, hosts);
-  const resolved = await problems.attempt(() =>
-    resolveOptions(withDrbd(options, drbd, clusterNodes), member.living, hosts),
-  );
+  const resolved = await problems.attempt(() => resolveOptions(provided?.options ?? options, member.living, hosts));
   // An xcatd that is still starting does not answer; the versions then come from the node's record.
   const versions = problems.any
     ? undefined
@@ -244,7 +228,7 @@ async function admit(host: Host, log: Log): Promise<DrbdContext> {
   if (problems.any) throw problems.refusal();
   const unusedNodes = await countUnusedNodes(member);
 
-  const set = manifest?.set ?? drbd?.record.set ?? restore?.set ?? randomUUID();
+  const set = manifest?.set ?? provided?.set ?? restore?.set ?? randomUUID();
   const journal = earlier?.unfinished
     ? earlier
     : Journal.begin({ options, mode: manifest ? 'join' : 'create', node, set }, member.former);
@@ -271,9 +255,8 @@ async function admit(host: Host, log: Log): Promise<DrbdContext> {
     ...resolved,
     ...extras,
     ...engines,
+    ...provided?.context,
     options,
-    drbd,
-    expectedSpace: spaceAfterFormat(drbd),
     address,
     former,
     extraVips,
@@ -317,17 +300,6 @@ async function admit(host: Host, log: Log): Promise<DrbdContext> {
   };
 }
 
-/** Determines the site's own paths and units after this run. @throws Refusal. */
-async function resolveExtras(found: ShareFacts, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
-  const { problems, postponed, ...shares } = resolveShares(found);
-  // A new unit is not started on data that is still local.
-  const ofUnits = await resolveUnits(found, postponed?.isAsked ?? false, deadline);
-  if (problems.length + ofUnits.problems.length > 0) throw new Refusal([...problems, ...ofUnits.problems]);
-  const notAdded =
-    postponed && `not added yet: ${listText([...postponed.paths, ...ofUnits.postponed])}: ${postponed.obstacle}`;
-  return { ...shares, units: ofUnits.units, warnings: [...(notAdded ? [notAdded] : []), ...ofUnits.warnings] };
-}
-
 /** Determines this node's place in the data set. `localSet` is the set that this node belongs to, if any. */
 function withMembership(host: Host, localSet: string | undefined) {
   const { options, earlier, cluster, parameters, storage } = host;
@@ -343,8 +315,9 @@ function withMembership(host: Host, localSet: string | undefined) {
   const departed = isReplacing
     ? storage.records.flatMap(({ node: name }) => (clusterNodes.includes(name) ? [] : name))
     : [];
-  // The step "drbd" comes before a node is admitted to the data set.
-  const interrupted = earlier?.unfinished && earlier.entries.some(({ step }) => step !== 'drbd') ? earlier : undefined;
+  // The storage is mounted before a node is admitted to the data set.
+  const hasBegun = earlier?.unfinished && earlier.entries.some(({ step }) => step !== storageFeature.stepId);
+  const interrupted = hasBegun ? earlier : undefined;
   const isUnattached = localSet === undefined && !interrupted;
   // A restore stops the group first.
   const activeOn = restore ? undefined : groupNode(cluster);
@@ -398,15 +371,15 @@ async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: 
 
 /** Checks that the shared directory is provided as the options say, and that this node can attach its data. */
 async function checkStorage(member: Member, { after, attach, filesystem }: ResolvedOptions): Promise<void> {
-  const { options, site, problems, cluster, parameters, storage, drbd, relayed, registeredAttach, activeOn } = member;
+  const { options, site, problems, cluster, parameters, storage, provided, relayed, activeOn } = member;
   const { directory } = options;
   const { manifest } = storage;
   if (after && !manifest && storage.ownFileSystem && !activeOn) problems.add(notMountedProblem(directory, after));
   problems.add(
     namedVariantFinding(valueIfKnown(await site.namedVariants()) ?? []),
-    symlinkFinding(directory, storage, registeredAttach ?? attach),
+    symlinkFinding(directory, storage, member.registeredAttach ?? attach),
   );
-  if (drbd) problems.add(emptyReplicaProblem(drbd, directory, manifest));
+  if (provided) problems.add(manifest ? undefined : provided.emptyProblem);
   else if (filesystem) {
     const mounts = await site.mounts();
     // A removal leaves fs-xcat in the cluster.
@@ -473,11 +446,11 @@ async function examineCluster({ site, options, deadline }: Survey) {
   const fences = fencesOf(options, hasWatchdog(cib));
   const parameters = registeredParameters(cib);
   refuseProblems(nodeNamesFinding(corosync));
-  const drbd = await examineHandlers(options, cluster, deadline);
+  const { handlers, findings: ofHandlers } = await storageFeature.examineHandlers(options, cluster, deadline);
   // On a registered pair these must not block the set-up, which may be repairing something else.
   const safety = [
-    quorumFinding(cib, corosync, drbd.handlers),
-    ...drbd.findings,
+    quorumFinding(cib, corosync, handlers),
+    ...ofHandlers,
     options.fencing ? startupFinding(cib) : undefined,
   ];
   if (!parameters)
@@ -513,9 +486,8 @@ function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readon
 }
 
 /** @throws Refusal where the shared directory is missing or unusable; Failure `storage-*`. */
-async function usableStorage(site: Site, directory: string, drbd: DrbdSetup | undefined) {
-  const found = requiredValue(await site.storage());
-  const storage = storageAfterFormat(drbd, found);
+async function usableStorage(site: Site, directory: string, provided: ProvidedStorage | undefined) {
+  const storage: StorageFacts = { ...requiredValue(await site.storage()), ...provided?.expected };
   refuseProblems(directoryFinding(directory, storage));
   const place = storage.real === directory ? undefined : directoryLocationProblem(storage.real);
   if (place) throw new Refusal([`${directory} leads to ${storage.real}, which ${place}`]);

@@ -1,4 +1,3 @@
-import type { DrbdContext } from '../features/drbd/preflight';
 import { notInTablesWarning } from '../features/extra-vips/steps';
 import { takeLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
@@ -28,7 +27,7 @@ export type PlanOf = (options: SetupOptions) => {
 
 /** A set-up that has passed its checks and has changed nothing yet. */
 export interface PreparedSetup {
-  readonly context: DrbdContext;
+  readonly context: SetupContext;
   readonly checked: readonly CheckedStep<Step>[];
   /** Things that the administrator should know, but may have intended. */
   readonly warnings: readonly string[];

@@ -13,13 +13,11 @@ import { heldAddresses } from '../../host/network/addresses';
 import { listeningPorts } from '../../host/network/ports';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../../host/storage/block-device';
-import type { FreeSpace } from '../../host/storage/directory';
 import { drbdState, moduleVersion } from '../../host/storage/drbd';
-import { type CrmHandler, crmHandlerOf, fenceHandlers } from '../../host/storage/drbd-configuration';
+import { crmHandlerOf, fenceHandlers } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { crmHandlers, replicationFacts } from '../../inspection/facts/replication';
-import type { StorageFacts } from '../../inspection/facts/shared-directory';
 import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { promotionObstacles, waitFinding } from '../../inspection/rules/fence-peer';
 import type { Journal } from '../../journal/journal';
@@ -30,7 +28,7 @@ import { corosyncNodes } from '../../pacemaker/corosync';
 import { Refusal } from '../../runner/refusal';
 import type { SetupContext } from '../../runner/step';
 import { localSet } from '../../xcat/records/local-set';
-import type { Manifest } from '../../xcat/records/manifest';
+import type { HandlerReview } from '../feature';
 import {
   conflictProblem,
   type DrbdPart,
@@ -191,7 +189,7 @@ export async function examineHandlers(
   { drbd, after, device }: SetupOptions,
   cluster: Cluster,
   deadline: Deadline,
-): Promise<{ readonly handlers: readonly CrmHandler[]; readonly findings: readonly (Finding | undefined)[] }> {
+): Promise<HandlerReview> {
   const { cib, node } = cluster;
   const isRegistered = registeredParameters(cib) !== undefined;
   const isConfigured = isRegistered && existsSync(resourceFile);
@@ -207,55 +205,8 @@ export async function examineHandlers(
   return { handlers, findings: obstacles.length > 0 ? obstacles : handlers.map((one) => waitFinding(cib, one)) };
 }
 
-/** Whether the step "drbd" must run before the shared directory can be examined. */
-export function waitsForDrbd(options: SetupOptions, setup: DrbdSetup | undefined): boolean {
-  return (
-    options.drbd !== undefined && !(setup && (setup.needsFormat || isMounted(setup.filesystem, options.directory)))
-  );
-}
-
-/** Adds the options that --drbd implies: its file system and its two nodes. */
-export function withDrbd(
-  options: SetupOptions,
-  setup: DrbdSetup | undefined,
-  clusterNodes: readonly string[],
-): SetupOptions {
-  if (!setup) return options;
-  const { device, type: fstype, options: mountOptions } = setup.filesystem;
-  const nodes = clusterNodes.length > 2 && { nodes: nodesOf(setup.record) };
-  return { ...options, ...nodes, device, fstype, ...(mountOptions && { mountOptions }) };
-}
-
-/** The second node must find the first node's data set on the replicated file system. */
-export function emptyReplicaProblem(
-  { part, record }: DrbdSetup,
-  directory: string,
-  manifest: Manifest | undefined,
-): string | undefined {
-  if (part !== 'second' || manifest) return undefined;
-  return `${directory} holds no data set: run xcatha-setup remove on ${record.first}, then begin again`;
-}
-
 export function nodesOf({ hosts }: DrbdLayout): string[] {
   return hosts.map(({ node }) => node);
-}
-
-/** Estimates the free space of a file system that has yet to be created. Its meta-data and root's reserve take up to an eighth. */
-export function spaceAfterFormat(setup: DrbdSetup | undefined): FreeSpace | undefined {
-  return setup?.needsFormat ? { bytes: Math.floor(setup.disk.bytes * 0.875), inodes: undefined } : undefined;
-}
-
-/** Predicts the state of the shared directory once a new file system, if any, is mounted. `now` is its current state. */
-export function storageAfterFormat(setup: DrbdSetup | undefined, now: StorageFacts): StorageFacts {
-  if (!setup?.needsFormat) return now;
-  return {
-    ...now,
-    kind: 'directory',
-    writable: true,
-    mode: 0o755,
-    type: setup.record.fstype,
-    ownFileSystem: undefined,
-  };
 }
 
 /** Whether the replicated file system is mounted at the directory on this node. */

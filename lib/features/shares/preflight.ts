@@ -9,15 +9,19 @@ import { localPath } from '../../inspection/facts/local-path';
 import { groupNode } from '../../inspection/rules/admission';
 import { sharePathProblem } from '../../inspection/rules/shareable-paths';
 import type { Journal } from '../../journal/journal';
+import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import type { SetupOptions } from '../../options';
+import { Refusal } from '../../runner/refusal';
+import type { Extras } from '../../runner/step';
 import { shareAttachments, standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueProblems } from '../feature';
+import { resolveUnits } from '../units/preflight';
 import { localPathProblem, mountPointProblem } from './options';
 
-export interface ShareFacts {
+interface ShareFacts {
   readonly options: SetupOptions;
   readonly cluster: Cluster;
   readonly manifest: Manifest | undefined;
@@ -30,8 +34,19 @@ export interface ShareFacts {
   readonly needed: readonly string[];
 }
 
+/** Determines the site's own paths and units after this run. @throws Refusal. */
+export async function resolveExtras(found: ShareFacts, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
+  const { problems, postponed, ...shares } = resolveShares(found);
+  // A new unit is not started on data that is still local.
+  const ofUnits = await resolveUnits(found, postponed?.isAsked ?? false, deadline);
+  if (problems.length + ofUnits.problems.length > 0) throw new Refusal([...problems, ...ofUnits.problems]);
+  const notAdded =
+    postponed && `not added yet: ${listText([...postponed.paths, ...ofUnits.postponed])}: ${postponed.obstacle}`;
+  return { ...shares, units: ofUnits.units, warnings: [...(notAdded ? [notAdded] : []), ...ofUnits.warnings] };
+}
+
 /** Merges --share with the pair's existing shares. */
-export function resolveShares(found: ShareFacts) {
+function resolveShares(found: ShareFacts) {
   const { options, cluster } = found;
   const { present, linked } = presentShares(found);
   const asked = [...new Set([...registeredShares(cluster.cib), ...(options.shares ?? [])].map(trimSlash))].filter(

@@ -1,0 +1,43 @@
+import type { Cluster } from '../../inspection/facts/cluster';
+import type { SetupOptions } from '../../options';
+import type { ProvidedStorage, StorageFeature } from '../feature';
+import { type DrbdContext, type DrbdSetup, examineHandlers, isMounted, nodesOf, resolveDrbd } from './preflight';
+import { drbdClone } from './resources';
+import { drbd, preliminaryDrbdStep } from './steps';
+
+/** DRBD as the provider of the shared directory. */
+export const drbdStorage: StorageFeature = {
+  stepId: drbd.id,
+  isRequested: (options) => options.drbd !== undefined,
+  sampleResource: () => drbdClone(false),
+  examineHandlers,
+  async examine({ options, cluster, earlier, relayed, deadline }) {
+    const unfinished = earlier?.unfinished ? earlier : undefined;
+    const setup = await resolveDrbd(options, cluster, unfinished, deadline, relayed?.drbdFile);
+    return setup && providedStorage(setup, options, cluster);
+  },
+};
+
+export function providedStorage(setup: DrbdSetup, options: SetupOptions, cluster: Cluster): ProvidedStorage {
+  const { part, record, disk, filesystem, needsFormat } = setup;
+  const { device, type: fstype, options: mountOptions } = filesystem;
+  const nodes = cluster.clusterNodes.length > 2 && { nodes: nodesOf(record) };
+  // A new file system's meta-data and root's reserve take up to an eighth of the disk.
+  const expectedSpace = needsFormat ? { bytes: Math.floor(disk.bytes * 0.875), inodes: undefined } : undefined;
+  const context: Pick<DrbdContext, 'drbd' | 'expectedSpace'> = { drbd: setup, expectedSpace };
+  return {
+    set: record.set,
+    options: { ...options, ...nodes, device, fstype, ...(mountOptions && { mountOptions }) },
+    context,
+    canBeExamined: needsFormat || isMounted(filesystem, options.directory),
+    expected: needsFormat
+      ? { kind: 'directory', writable: true, mode: 0o755, type: record.fstype, ownFileSystem: undefined }
+      : {},
+    // The second node must find the first node's data set on the replicated file system.
+    emptyProblem:
+      part === 'second'
+        ? `${options.directory} holds no data set: run xcatha-setup remove on ${record.first}, then begin again`
+        : undefined,
+    preliminaryStep: (earlier, log) => preliminaryDrbdStep(options, cluster, setup, earlier, log),
+  };
+}
