@@ -116,7 +116,7 @@ test('the deactivation names the holders of the disk, and may end them, only if 
   const { deactivate } = t.mockRequire('../../../lib/setup/steps/activation', {
     ...stub('host/storage/disk-holders', { endangeredProcesses: async () => ['sleep (700)'] }),
     ...stub('setup/steps/late-files', { awaitWritersOfCopy: async () => undefined }),
-    ...stub('site/local-services', { stopServices: async () => undefined }),
+    ...stub('local-services', { stopServices: async () => undefined }),
     ...stub('features/extra-vips/steps', { stopExtraVips: async () => undefined }),
     ...stub('cluster/change/agent-run', {
       agentCommand: () => '',
