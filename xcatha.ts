@@ -6,7 +6,7 @@ import { measuredLoad } from './lib/host/standstill';
 import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
 import { actionBudget, readEnvironment, runAction } from './lib/ocf/dispatch';
-import { messageOf } from './lib/ocf/failure';
+import { attempt, messageOf, shortened } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { ReturnCode } from './lib/ocf/return-codes';
 import { maskKeys } from './lib/ocf/secrets';
@@ -71,8 +71,9 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
     uid: process.getuid?.() ?? 0,
     stdout: (text) => write(1, text),
     stderr: (text) => {
-      if (text.startsWith(exitReasonPrefix)) reason = maskKeys(text.slice(exitReasonPrefix.length)).trim();
-      writeError(text);
+      if (!text.startsWith(exitReasonPrefix)) return writeError(text);
+      reason = maskKeys(text.slice(exitReasonPrefix.length)).trim();
+      write(2, `${exitReasonPrefix}${isRunByPacemaker() ? shortened(reason, exitReasonBytes) : reason}\n`);
     },
   });
   const isAnswer = (action === 'monitor' && interval > 0) || (action === 'stop' && code === ReturnCode.success);
@@ -82,6 +83,13 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
     return (await deferDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
   await withdrawDegraded(answered, deadline);
   return code;
+}
+
+/** Pacemaker cuts an exit reason after this many bytes, even within a character. Other callers, and the log, get all of it. */
+const exitReasonBytes = 128;
+
+function isRunByPacemaker(): boolean {
+  return /^(pacemaker-|crm_resource)/.test(attempt(() => readFileSync(`/proc/${process.ppid}/comm`, 'utf8')) ?? '');
 }
 
 async function runFencing(args: readonly string[]): Promise<number> {

@@ -24,6 +24,17 @@ export function messageOf(error: unknown): string {
   return text.replace(/\s*\n\s*/g, '; ').trim();
 }
 
+/** Ends a text that was shortened. */
+export const ellipsis = ' ...';
+
+/** Shortens a text to `bytes` of UTF-8. It is cut after a word, unless even the first one is too long. */
+export function shortened(text: string, bytes: number): string {
+  if (Buffer.byteLength(text) <= bytes) return text;
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(bytes - ellipsis.length));
+  const blank = text.lastIndexOf(' ', read);
+  return `${text.slice(0, blank > 0 ? blank : read)}${ellipsis}`;
+}
+
 /** The errno name of a system error (`ENOENT`, ...), or undefined for anything else. */
 export function errnoOf(error: unknown): string | undefined {
   const code = error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;

@@ -1,5 +1,5 @@
 import { durationMs } from './duration';
-import { Failure } from './failure';
+import { Failure, shortened } from './failure';
 
 /** How each type is parsed, and what a text must be. A parser returns undefined for an invalid text. */
 const types = {
@@ -124,6 +124,5 @@ export function wordsOf(text = ''): string[] {
 
 /** Makes a text safe to quote in a message: printable ASCII only, and at most 80 characters. */
 export function printable(text: string): string {
-  const clean = text.replace(/[^\x20-\x7e]/g, '?');
-  return clean.length > 80 ? `${clean.slice(0, 77)}...` : clean;
+  return shortened(text.replace(/[^\x20-\x7e]/g, '?'), 80);
 }

@@ -1,4 +1,4 @@
-import { Failure } from '../ocf/failure';
+import { Failure, shortened } from '../ocf/failure';
 import { knownName } from '../ocf/secrets';
 
 /** An XML element without text content: the CIB and the output of Pacemaker's tools use only attributes. */
@@ -22,7 +22,7 @@ export async function parseXml(text: string, source: string): Promise<XmlElement
     const options = { explicitChildren: true, preserveChildrenOrder: true, explicitRoot: false };
     return toElement(await parseStringPromise(text, options), undefined);
   } catch {
-    throw new Failure('unreadable-xml', `${source} did not answer in XML: ${text.slice(0, 80) || 'no output'}`);
+    throw new Failure('unreadable-xml', `${source} did not answer in XML: ${shortened(text, 80) || 'no output'}`);
   }
 }
 

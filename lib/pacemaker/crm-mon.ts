@@ -193,7 +193,7 @@ function failedAction({ attributes }: XmlElement): FailedAction {
 const characters: Readonly<Record<string, string>> = { quot: '"', apos: "'", lt: '<', gt: '>', amp: '&' };
 
 /** Pacemaker 2.1 escapes exit reasons for XML twice. */
-function decodeEntities(text: string): string {
+export function decodeEntities(text: string): string {
   return text.replace(/&(quot|apos|lt|gt|amp);/g, (whole, name: string) => characters[name] ?? whole);
 }
 

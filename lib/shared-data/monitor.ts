@@ -80,8 +80,7 @@ export async function pathsOutcome({ directory, attachments }: AttachedSet, dept
   const degraded = (reason: string): Outcome => ({ code: ReturnCode.degraded, id: 'path-replaced', reason });
   const what = `replaced by newer content on the local disk`;
   if (replacements.some(({ size }) => size === 'much')) {
-    // The advice comes first, because Pacemaker truncates exit reasons to 128 characters.
-    return degraded(`copy ${paths} to ${directory}, then move it away: ${what}, too much for a restart to copy`);
+    return degraded(`${paths}: ${what}, too much for a restart to copy; copy it to ${directory}, then move it away`);
   }
   // Only the monitor of depth 0 fails, since each failure raises the fail count.
   if (depth > 0 || replacements.some(({ isGrowing }) => isGrowing)) {

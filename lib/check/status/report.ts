@@ -74,8 +74,8 @@ export async function statusFacts({ withBoots = false } = {}) {
   const { cluster, registered, storage } = site;
   /** The cluster's log on this node. */
   const log = once(async () => {
-    const cib = valueIfKnown(await cluster())?.cib;
-    return cib ? clusterLog(cib, new Date()) : emptyLog;
+    const here = valueIfKnown(await cluster());
+    return here ? clusterLog(here.cib, here.node, new Date()) : emptyLog;
   });
   return answersTo({
     cluster,

@@ -1,4 +1,5 @@
 import { type Cib, childrenOf, descendants, nodeStates, type XmlElement } from '../../pacemaker/cib';
+import { decodeEntities } from '../../pacemaker/crm-mon';
 import { groupResources } from '../configuration/resources';
 
 /** One operation on a resource on a node. The CIB records only the latest of each kind. */
@@ -59,7 +60,7 @@ export function parseOperation(node: string, resource: string, attributes: XmlEl
     task: attributes.operation ?? '',
     interval,
     code: Number(attributes['rc-code']),
-    reason: attributes['exit-reason'] ?? '',
+    reason: decodeEntities(attributes['exit-reason'] ?? ''),
     since,
     ended: interval > 0 ? since : since + Math.floor(Number(attributes['exec-time'] ?? 0) / 1000),
   };

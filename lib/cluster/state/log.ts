@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { filesIn } from '../../host/files/local-file';
 import { run } from '../../host/programs/run';
-import { attempt } from '../../ocf/failure';
+import { attempt, ellipsis } from '../../ocf/failure';
 import { type Cib, listedNodes } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
 
@@ -62,12 +62,31 @@ const relevantLines = [
   'lrm_rsc_op.*xcat-[a-z0-9.-]+_last_(failure_)?0',
 ].join('|');
 
-/** Reads the log: the present file and the one before it, which may be compressed. Empty where there is none. Never throws. */
-export async function clusterLog(cib: Cib, now: Date): Promise<ClusterLog> {
+/** Reads the log of `node`, which is this one. Never throws. */
+export async function clusterLog(cib: Cib, node: string, now: Date): Promise<ClusterLog> {
+  const log = parseLog(await searchLog(relevantLines), nodeNames(cib), now);
+  return { ...log, operations: await withWholeReasons(log.operations, node) };
+}
+
+/** Completes the exit reasons that agents on this `node` have shortened for Pacemaker, from their own lines in the log. Never throws. */
+export async function withWholeReasons<T extends Result>(results: readonly T[], node: string): Promise<readonly T[]> {
+  const isShortened = (one: T) => one.node === node && one.reason.endsWith(ellipsis);
+  if (!results.some(isShortened)) return results;
+  const logged = [...(await searchLog(']: (ERROR|WARNING): \\[')).matchAll(/\((\S+)\)\[\d+\]: \w+: (.*)/g)];
+  return results.map((one) => {
+    const start = isShortened(one) && one.reason.slice(0, -ellipsis.length);
+    const line = start && logged.findLast(([, resource, text]) => resource === one.resource && text?.startsWith(start));
+    return line ? { ...one, reason: line[2] } : one;
+  });
+}
+
+type Result = Pick<OperationRecord, 'node' | 'resource' | 'reason'>;
+
+/** Searches the present file and the one before it, which may be compressed. */
+async function searchLog(pattern: string): Promise<string> {
   const files = attempt(latestFiles) ?? [];
-  if (files.length === 0) return emptyLog;
-  const { stdout } = await run('zgrep', ['-h', '-a', '-E', relevantLines, ...files], { timeoutMs: 10_000 });
-  return parseLog(stdout, nodeNames(cib), now);
+  if (files.length === 0) return '';
+  return (await run('zgrep', ['-h', '-a', '-E', '--', pattern, ...files], { timeoutMs: 10_000 })).stdout;
 }
 
 function latestFiles(): string[] {

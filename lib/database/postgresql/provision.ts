@@ -5,7 +5,7 @@ import { type CommandResult, failureCause, failureText, type RunOptions, run } f
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { restartUnit, startUnit } from '../../host/programs/units';
 import type { Deadline } from '../../ocf/deadline';
-import { Failure, messageOf } from '../../ocf/failure';
+import { Failure, messageOf, shortened } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { type DatabaseConnection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
 import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
@@ -229,7 +229,7 @@ async function hbaRules(addresses: readonly string[], ours: string, deadline: De
   const stored = `SELECT 'md5' FROM pg_authid WHERE rolname = '${account}' AND rolpassword LIKE 'md5%'`;
   const method = (await sql(stored, deadline)) || (await sql('SHOW password_encryption', deadline));
   if (!['md5', 'scram-sha-256'].includes(method)) {
-    throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${method.slice(0, 40)}`);
+    throw new Failure('db-provision', `PostgreSQL uses an unknown password encryption: ${shortened(method, 40)}`);
   }
   return addresses.map((address) => hbaRule(account, address, method, ours));
 }

@@ -14,8 +14,8 @@ export function lockHolder(): Problem | undefined {
     const isTable = (path: string) => path.endsWith('.sqlite') && isBelow(path, namesOfPath(configurationDirectory));
     const table = openFiles(pid).find(({ fd, target }) => isTable(target) && isLocked(fd));
     if (!table || commandLine(pid).startsWith('xcatd')) continue;
-    // Later, or on the other host, the PID may be another process's. If Pacemaker cuts the reason short, nothing is killed.
-    const command = `p=${pid}; grep -qs ^lock: /proc/$p/fdinfo/${table.fd} && kill $p`;
+    // Later, or on the other host, the PID may be another process's.
+    const command = `grep -qs ^lock: /proc/${pid}/fdinfo/${table.fd} && kill ${pid}`;
     return {
       id: 'db-locked',
       message: `${programName(pid)} holds a lock on ${basename(table.target)}; end it: ${command}`,

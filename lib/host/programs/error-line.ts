@@ -1,3 +1,4 @@
+import { shortened } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
 
 /** A line of a program's output or log. */
@@ -108,5 +109,5 @@ function rankOf({ text, isError = false }: OutputLine): number {
 function quote(line: string): string {
   const text = redact(line).replace(/\s+/g, ' ');
   if (text.length <= maxLineLength) return text;
-  return `${text.slice(0, maxLineLength - 85)} ... ${text.slice(-80)}`;
+  return `${shortened(text, maxLineLength - 81)}${text.slice(-81).replace(/^\S*/, '')}`;
 }

@@ -1,4 +1,5 @@
 import { locationPrefix } from '../../cluster/configuration/model';
+import { withWholeReasons } from '../../cluster/state/log';
 import { clusterSituation, type Situation } from '../../cluster/state/situation';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
@@ -27,7 +28,8 @@ export async function queryCluster(access: ClusterAccess & { readonly deadline: 
     clusterSituation(access),
     replicationFacts(cib, access.deadline),
   ]);
-  return { cib, node, clusterNodes: clusterNodes(cib), situation, replications };
+  const failures = await withWholeReasons(situation.failures, node);
+  return { cib, node, clusterNodes: clusterNodes(cib), situation: { ...situation, failures }, replications };
 }
 
 /** The nodes that are meant to take over. None unless the group runs. */

@@ -84,8 +84,8 @@ async function startOnAccepted(
   const files = await adaptedFiles(service, accepted, site, roleState);
   const { kept, edits } = await keepEdits(service, files, roleState);
   const paths = Object.keys(edits);
-  const fallback = `${name} was started on its last accepted configuration (${cause.replace(`${name} is down: `, '')})`;
-  const message = `${name}'s edit is kept in ${kept}; delete that to end this notice. ${fallback}`;
+  const fallback = `${name} runs on its last accepted configuration: ${cause.replace(`${name} is down: `, '')}`;
+  const message = `${fallback}; the edit is kept in ${kept}; delete that to end this notice`;
   log.warning(`trying the last configuration that ${name} accepted; edited files are kept in ${kept}`);
   const earlier = await readKeptEdits(name, roleState);
   try {

@@ -103,9 +103,8 @@ export async function xcatdElsewhere(
   });
   const found = (await Promise.all(answers)).flat();
   if (found.length === 0) return [];
-  // The advice comes first, because Pacemaker keeps only 128 characters.
-  const reason = `on passive node ${found.join(', ')}, stop xcatd or whatever else listens on its port ${site.xcatdPort}; an upgrade of xCAT starts it`;
-  return [reason];
+  const cause = `xcatd's port ${site.xcatdPort} is open on passive node ${found.join(', ')}`;
+  return [`${cause}: stop xcatd there, or whatever else listens; an upgrade of xCAT starts it`];
 }
 
 /** A host keeps its own xcatd until its set-up. If the storage does not answer, it counts as set up. */

@@ -349,7 +349,7 @@ test('status names the bad line of a stopped server before any monitor, and the 
   mn1.systemd.end('conserver');
   t.match((await facts())?.problem, /has no process.*conserver\.cf:4/);
   await takeOver();
-  t.match((await facts())?.notice, /kept in \/shared\/.*conserver\.cf:4/);
+  t.match((await facts())?.notice, /conserver\.cf:4.*kept in \/shared\//);
 });
 
 test('a service that a restart leaves no time to ask is not reported as healthy', async (t) => {

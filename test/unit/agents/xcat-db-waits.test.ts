@@ -117,7 +117,7 @@ test("the holder of an SQLite table's lock is named, unless it is xcatd", async 
   writeFileSync('/proc/72/fdinfo/3', 'lock: 2');
   t.match(await why(), {
     id: 'db-locked',
-    message: /holds a lock on nodelist.sqlite; end it: p=72; .*fdinfo\/3 && kill \$p$/,
+    message: /holds a lock on nodelist.sqlite; end it: grep .*\/72\/fdinfo\/3 && kill 72$/,
   });
 });
 

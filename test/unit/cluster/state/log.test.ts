@@ -1,6 +1,9 @@
+import { outputFileSync } from 'fs-extra';
 import { test } from 'tap';
 import { type OperationRecord, parseOperation } from '../../../../lib/cluster/state/history';
-import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
+import { mergeHistory, parseLog, withWholeReasons } from '../../../../lib/cluster/state/log';
+import { shortened } from '../../../../lib/ocf/failure';
+import { openLog } from '../../../../lib/ocf/log';
 
 process.env.TZ = 'UTC';
 
@@ -90,4 +93,24 @@ test('a log timestamp, which has no year, gets the latest year that is not in th
   const at = Date.parse('2026-12-31T23:59:59.5Z') / 1000;
   t.same(notices, [{ what: 'lost', subject: 'mn2', details: ['member'], at, exact: true }]);
   t.end();
+});
+
+test('a shortened exit reason is completed from the log on the node that wrote it, also after later reasons', async (t) => {
+  const file = '/var/log/pacemaker/pacemaker.log';
+  const logOf = (resource: string) => openLog(`xcat-services(${resource})[4711]`, { HA_LOGFILE: file });
+  const start = `[config-rejected] dhcpd is down: ${'größer (als) '.repeat(9)}`;
+  const whole = `${start}Error: invalid line 7`;
+  const result = { node: 'mn1', resource: 'xcat-network', reason: shortened(whole, 128) };
+  t.strictSame(await withWholeReasons([result], 'mn1'), [result], 'without a log');
+  outputFileSync(file, '');
+  logOf('xcat-network').warning(`${start}an earlier end`);
+  logOf('xcat-network').error(whole);
+  logOf('xcat-network').warning('[service-degraded] a later reason');
+  logOf('xcat-services').error(`${start}of another resource`);
+  const unchanged = [
+    { ...result, node: 'mn2' },
+    { ...result, reason: '[config-rejected] dhcpd is down' },
+    { ...result, reason: '[not-logged] at all ...' },
+  ];
+  t.strictSame(await withWholeReasons([result, ...unchanged], 'mn1'), [{ ...result, reason: whole }, ...unchanged]);
 });
