@@ -2,7 +2,7 @@ import { resourceDefinitions, vip } from '../cluster/configuration/resources';
 import { latest, type OperationRecord, operations } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
 import { type Finding, mergeFindings, ok, warning } from '../findings/finding';
-import { type Command, guarded, joinRemedies, type Remedy, remedy } from '../findings/remedy';
+import { type Command, guarded, type Remedy, remedy } from '../findings/remedy';
 import { shortName } from '../host/names/hosts-file';
 import { shellWord } from '../host/programs/shell-word';
 import { daemonTimeZone } from '../host/time-zone';
@@ -162,5 +162,5 @@ function resetCommand(range: string): Command {
 
 function commandsFor(nodes: readonly StuckNode[], commandFor: (range: string) => Command): Remedy {
   const ranges = pastableRanges(nodes.map(({ name }) => name));
-  return joinRemedies(ranges.map(shellWord).map(commandFor), '; ');
+  return ranges.map(shellWord).map(commandFor);
 }

@@ -2,12 +2,13 @@ import type { Command } from 'commander';
 import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
 import { awaitJoin } from '../cluster/state/joining';
 import { type Finding, severities } from '../findings/finding';
-import { localClusterShell, remedyLines, remedyText } from '../findings/remedy';
+import { localClusterShell, remedyText } from '../findings/remedy';
+import { render, wrap } from '../findings/render';
 import { valueIfKnown } from '../inspection/fact';
 import { maskKeys } from '../ocf/secrets';
 import { addReadOnlyCommand } from './command';
 import { checkAliases } from './compat';
-import { coloured, print, standardTerminal, type Terminal, tell } from './terminal';
+import { coloured, print, proseWidth, standardTerminal, type Terminal, tell } from './terminal';
 
 const exitCodes = `
 Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a check with an unknown result;
@@ -35,7 +36,7 @@ export function withAdvice<T extends Finding>(findings: readonly T[], { tools }:
     ...one,
     state: one.severity,
     advice: remedyText(one.remedy ?? '', shell),
-    adviceLines: remedyLines(one.remedy ?? '', shell),
+    shell,
   }));
 }
 
@@ -45,6 +46,7 @@ const colours = { ok: 'green', skipped: 'dim', unknown: 'yellow', warning: 'yell
 
 /** The length of the longest id. */
 const idWidth = 22;
+const foundLabel = '           found: ';
 
 /** Which checks are listed: `found`, those that have something to report; `all`; or `evidence`, all with their evidence. */
 export type Verbosity = 'found' | 'all' | 'evidence';
@@ -64,17 +66,14 @@ function hasFound({ state, advice }: Row): boolean {
 }
 
 function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[] {
-  const { id, title, state, evidence, adviceLines, details = [] } = result;
+  const { id, title, state, shell, details = [] } = result;
   const line = `  ${coloured(terminal, colours[state], state.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
   if (!hasFound(result) && shown !== 'evidence') return [line];
-  const label = state === 'ok' ? 'note: ' : 'to do:';
-  // A command is indented, and does not share its line with the label.
-  const advice = adviceLines[0]?.startsWith(' ') ? ['run:', ...adviceLines] : adviceLines;
+  const [width, allItems] = [proseWidth(terminal), shown !== 'found'];
   return [
     line,
-    ...(evidence ? [`           found: ${evidence}`] : []),
-    ...(shown === 'found' ? [] : details.map((text) => `                  ${text}`)),
-    ...advice.map((text, at) => `           ${at === 0 ? label : '      '} ${text}`),
+    ...render(result, { width, label: foundLabel, shell, allItems }),
+    ...(allItems ? details.flatMap((text) => wrap(text, '- '.padStart(foundLabel.length + 2), width)) : []),
   ];
 }
 

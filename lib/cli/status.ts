@@ -2,8 +2,9 @@ import type { Command } from 'commander';
 import { elapsedSeconds, type LastMove, type MoveEvent } from '../check/status/last-move';
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { isInTransition } from '../cluster/state/situation';
-import { type Finding, findingLines, findingText } from '../findings/finding';
+import { type Finding, findingText } from '../findings/finding';
 import { remedyText } from '../findings/remedy';
+import { render } from '../findings/render';
 import { replicationText } from '../inspection/rules/replication';
 import { maskKeys } from '../ocf/secrets';
 import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
@@ -75,8 +76,8 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     // The command that ends a lock gets a line of its own.
     ['degraded', yellow(degraded.flatMap((line) => line.split(/(?<=; end it:) /)))],
     ['failed', red(failures)],
-    ['note', yellow(notes.flatMap(findingLines))],
-    ['compute nodes', yellow(report.stuckBoots?.findings.flatMap(findingLines) ?? [])],
+    ['note', yellow(notes.flatMap((one) => render(one)))],
+    ['compute nodes', yellow(report.stuckBoots?.findings.flatMap((one) => render(one)) ?? [])],
   ];
   return rows
     .flatMap(([label, lines]) => lines.map((line, at) => `${(at === 0 ? label : '').padEnd(labelWidth)}${line}\n`))
@@ -117,7 +118,7 @@ function readinessLines({ readiness, notes }: StatusReport, terminal: Terminal):
   const reasonLines = (reason: Finding) =>
     notes.some(({ evidence }) => evidence.includes(reason.evidence))
       ? [`${reason.evidence} (see the note)`]
-      : findingLines(reason);
+      : render(reason);
   return readiness.flatMap((one) => [
     coloured(terminal, one.reasons.length > 0 ? 'red' : one.state === 'ready' ? 'green' : 'yellow', readinessText(one)),
     ...[...one.reasons.flatMap(reasonLines), ...one.remarks].map((line) => `  ${line}`),
@@ -183,7 +184,10 @@ export function statusAsJson(report: StatusReport): string {
     notes: report.notes.map((note) => findingText(note)),
     readiness: report.readiness.map(({ reasons, ...one }) => ({
       ...one,
-      reasons: reasons.map(({ remedy, ...reason }) => ({ ...reason, advice: remedy && remedyText(remedy) })),
+      reasons: reasons.map(({ remedy, parts, summary, ...reason }) => ({
+        ...reason,
+        advice: remedy && remedyText(remedy),
+      })),
     })),
     since: isoTime(since),
     members: members.map((resource) => ({ ...resource, since: isoTime(resource.since) })),

@@ -1,3 +1,4 @@
+import { plainWidth } from '../findings/render';
 import { writeOut } from '../host/files/output';
 import { errnoOf, messageOf } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
@@ -22,6 +23,11 @@ export function standardTerminal(stream: NodeJS.WriteStream): Terminal {
     colour: interactive && !process.env.NO_COLOR,
     columns: stream.columns ?? 80,
   };
+}
+
+/** The column at which prose is wrapped. A terminal that does not know its size reports 0. */
+export function proseWidth({ interactive, columns }: Terminal): number {
+  return (interactive && columns) || plainWidth;
 }
 
 /** Erases the current line of an interactive terminal. */

@@ -1,6 +1,7 @@
 import { groupId } from '../cluster/configuration/model';
 import { type MoveConstraint, registeredParameters, stoppedOnPurpose } from '../cluster/state/group';
-import { findingMessage, mergeFindings } from '../findings/finding';
+import { mergeFindings } from '../findings/finding';
+import { findingMessage } from '../findings/render';
 import { answersTo, valueIfKnown } from '../inspection/fact';
 import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
 import type { Forecast } from '../inspection/facts/forecast';

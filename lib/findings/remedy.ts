@@ -10,15 +10,18 @@ type Arguments = { [Name in keyof typeof commands]: Parameters<(typeof commands)
 /** Something that an administrator tells the cluster to do, such as `{ cleanup: 'g-xcat' }`. */
 export type Action = { [Name in keyof Arguments]: Pick<Arguments, Name> }[keyof Arguments];
 
-/** What to do about a finding: an action, a manual step or explanation, or a sequence of these. */
-export type Remedy = Part | readonly Part[];
+/** What to do about a finding: a step, or a sequence of steps. */
+export type Remedy = Step | readonly Remedy[];
 
-/** A command line that is the same with either shell. Releases before 0.5.0 cannot read it in a readiness verdict. */
+/** A sentence contains no command. It may introduce the next step. */
+export type Step = Action | Command | string;
+
+/** A command line that is the same with either shell. */
 export interface Command {
   readonly command: string;
+  /** The host on which to run it, if that matters. */
+  readonly host?: string;
 }
-
-type Part = Action | Command | string;
 
 /** The words of each action for crm and for pcs. A string is the id of a resource, node or constraint, or several separated by blanks. */
 const commands = {
@@ -72,13 +75,36 @@ const commands = {
   enableSbd: (_: true) => ['cluster init sbd', 'stonith sbd enable'],
 } satisfies Record<string, (given: never) => [crm: string, pcs: string | readonly string[]]>;
 
-/** Builds a remedy from a template, and keeps its actions as data: remedy`fix the cause, then ${{ cleanup: id }}`. */
+/** Builds the steps from a template, which each command divides: remedy`fix the cause, then ${{ cleanup: id }}; or wait`. */
 export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[]): Remedy {
-  return texts.flatMap((text, at) => [text, parts[at] ?? ''].flat()).filter((part) => part !== '');
+  return joinedSteps(texts.flatMap((text, at) => [text, parts[at] ?? '']));
 }
 
-export function joinRemedies(remedies: readonly Remedy[], separator: string): Remedy {
-  return remedies.flatMap((one, at) => (at === 0 ? [one] : [separator, one]).flat());
+/** Joins pieces of sentences. The comma or semicolon that follows a command is dropped. */
+export function joinedSteps(pieces: readonly Remedy[]): Step[] {
+  const steps: Step[] = [];
+  for (const [first = '', ...rest] of pieces.map(flatSteps)) {
+    const goesOn = typeof first === 'string' && typeof steps.at(-1) === 'string';
+    steps.push(goesOn ? `${steps.pop()}${first}` : first, ...rest);
+  }
+  return steps.map((step) => (typeof step === 'string' ? step.replace(/^[,;]/, '').trim() : step)).filter(Boolean);
+}
+
+function flatSteps(given: Remedy): Step[] {
+  return Array.isArray(given) ? given.flatMap(flatSteps) : [given as Step].filter(Boolean);
+}
+
+/** The steps in order. The sentence before a command names its host. */
+export function stepsOf(given: Remedy): Step[] {
+  return flatSteps(given).flatMap((step, at, all): Step[] => {
+    const [previous, host, nextHost] = [all[at - 1], hostOf(step), hostOf(all[at + 1])];
+    if (typeof step === 'string') return [nextHost ? `${step.replace(/[,:]$/, '')}, on ${nextHost}:` : step];
+    return host && typeof previous !== 'string' && hostOf(previous) !== host ? [`on ${host}:`, step] : [step];
+  });
+}
+
+function hostOf(step: Step | undefined): string | undefined {
+  return typeof step === 'object' && 'command' in step ? step.host : undefined;
 }
 
 /** A command that may be pasted much later, or elsewhere. Unless the shell command `test` succeeds, it only prints `otherwise`, and fails. */
@@ -92,7 +118,7 @@ export function isNodeTest(node: string): string {
 }
 
 export function onlyOnNode(node: string, command: string): Command {
-  return guarded(isNodeTest(node), command, `this is for ${node}`);
+  return { ...guarded(isNodeTest(node), command, `this is for ${node}`), host: node };
 }
 
 export const isActiveTest = 'xcatha-failover --is-active';
@@ -107,50 +133,20 @@ export function onlyWithout(node: string, command: string): Command {
 }
 
 /** A remedy as one line, for JSON, logs and exit reasons, with its actions as commands of one shell. */
-export function remedyText(given: Remedy, shell: ClusterShell = localClusterShell()): string {
-  return partsOf(given)
-    .map((part) => (typeof part === 'string' ? part : commandsOf(part, shell).join(' and ')))
-    .join('');
+export function remedyText(given: Remedy, shell?: ClusterShell): string {
+  const texts = stepsOf(given).map((step, at, all) => {
+    const previous = all[at - 1];
+    if (typeof step === 'string') return at === 0 ? step : `; ${step}`;
+    const joint = typeof previous === 'string' ? ' ' : 'command' in step ? '; ' : ' and ';
+    return `${at === 0 ? '' : joint}${commandsOf(step, shell).join(' and ')}`;
+  });
+  return texts.join('');
 }
 
-/** A remedy for the terminal. Each command is on an indented line of its own, ready to paste; only a single action stays in its sentence. */
-export function remedyLines(given: Remedy, shell: ClusterShell = localClusterShell()): string[] {
-  const lines: string[] = [];
-  let text = '';
-  for (const part of partsOf(given)) {
-    if (typeof part === 'string') {
-      text += part;
-      continue;
-    }
-    const own = commandsOf(part, shell);
-    lines.push(...proseLine(text).map((line) => `${line}:`), ...own.map((command) => `  ${command}`));
-    text = '';
-  }
-  return isSentence(given, shell) ? [remedyText(given, shell)].filter(Boolean) : [...lines, ...proseLine(text)];
-}
-
-/** Whether a remedy has no command, or only that of one action. */
-export function isSentence(given: Remedy, shell: ClusterShell = localClusterShell()): boolean {
-  const steps = partsOf(given).filter((part) => typeof part !== 'string');
-  return !steps.some((step) => 'command' in step) && steps.flatMap((step) => commandsOf(step, shell)).length <= 1;
-}
-
-/** The text between two commands, without the punctuation that joined it to them. None if it only says that one follows the other. */
-function proseLine(text: string): string[] {
-  const line = text
-    .replace(/^([^(]*?)\)/, '$1')
-    .replace(/\(([^)]*)$/, '$1')
-    .replace(/^[\s,;:]+|[\s,;:]+$/g, '');
-  return /^(and|then|)$/.test(line) ? [] : [line];
-}
-
-function partsOf(given: Remedy): Part[] {
-  return [given].flat();
-}
-
-function commandsOf(part: Action | Command, shell: ClusterShell): string[] {
-  if ('command' in part) return [part.command];
-  const [[name, argument]] = Object.entries(part) as [[keyof Arguments, never]];
+export function commandsOf(step: Action | Command, given?: ClusterShell): string[] {
+  if ('command' in step) return [step.command];
+  const shell = given ?? localClusterShell();
+  const [[name, argument]] = Object.entries(step) as [[keyof Arguments, never]];
   const [crm, pcs] = commands[name](argument);
   return [shell === 'crm' ? crm : pcs].flat().map((words) => `${shell} ${words}`);
 }

@@ -1,4 +1,4 @@
-import { type Finding, mergeFindings, ok } from '../findings/finding';
+import { type Finding, headed, mergeFindings, ok } from '../findings/finding';
 import { type Answers, NotApplicable, once, valueIfKnown } from '../inspection/fact';
 import { type Check, check, type SiteQuestions } from '../inspection/questions';
 import type { Deadline } from '../ocf/deadline';
@@ -31,10 +31,7 @@ function verdictFinding(readiness: Readiness): Finding {
   const text = readinessText(readiness);
   // The state of the cluster has its own checks.
   const reasons = readiness.reasons.filter(({ id }) => id !== 'cluster-nodes');
-  if (reasons.length > 0) {
-    const found = mergeFindings(...reasons);
-    return { ...found, severity: 'warning', evidence: `${text}: ${found.evidence}` };
-  }
+  if (reasons.length > 0) return { ...headed(text, mergeFindings(...reasons)), severity: 'warning' };
   const evidence = [text, ...readiness.remarks].join('; ');
   return readiness.state === 'ready' ? ok(evidence) : { severity: 'skipped', evidence };
 }

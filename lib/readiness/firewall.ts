@@ -1,5 +1,6 @@
-import { type Finding, findingMessage, listText, ok, warning } from '../findings/finding';
-import { joinRemedies, remedy } from '../findings/remedy';
+import { type Finding, listText, ok, warning } from '../findings/finding';
+import { remedy } from '../findings/remedy';
+import { findingMessage } from '../findings/render';
 import { askFirewalld } from '../host/network/firewalld';
 import { portText } from '../host/network/sockets';
 import { ownAddressBeside } from '../host/network/virtual-address';
@@ -64,10 +65,7 @@ function firewallFinding({ firewalld }: FirewallFacts): Finding {
   const { nic, zone, blocked, commands } = valueOrSkip(firewalld);
   if (blocked.length === 0) return ok(`they are open on ${nic}`);
   const steps = commands.map((command) => ({ command }));
-  return warning(
-    `firewalld blocks ${portsText(blocked)} in the zone ${zone} of ${nic}`,
-    remedy`open them: ${joinRemedies(steps, '; ')}`,
-  );
+  return warning(`firewalld blocks ${portsText(blocked)} in the zone ${zone} of ${nic}`, remedy`open them: ${steps}`);
 }
 
 export function portsText(ports: readonly ServicePort[]): string {

@@ -1,4 +1,5 @@
-import { type Finding, severities } from '../findings/finding';
+import { type Finding, mergeFindings, partsOf, sampleOf, severities, shownItems } from '../findings/finding';
+import { joinedSteps, remedyText } from '../findings/remedy';
 import {
   anyText,
   anything,
@@ -57,6 +58,16 @@ export interface Verdict {
 
 export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
 
+const findingShape: Shape<Finding> = fields<Finding>({
+  id: optional(word),
+  severity: oneOf(severities),
+  evidence: anyText,
+  summary: optional(anyText),
+  items: optional(listOf(anyText)),
+  remedy: anything as Shape<Finding['remedy']>,
+  parts: optional(listOf((part) => findingShape(part))),
+});
+
 const verdictShape = fields<Verdict>({
   boot: line,
   uptime: number,
@@ -66,14 +77,7 @@ const verdictShape = fields<Verdict>({
   isCompared: optional(flag),
   uncomparedSince: optional(number),
   demands: listOf(line),
-  reasons: listOf(
-    fields<Finding>({
-      id: optional(word),
-      severity: oneOf(severities),
-      evidence: anyText,
-      remedy: anything as Shape<Finding['remedy']>,
-    }),
-  ),
+  reasons: listOf(findingShape),
   remarks: listOf(anyText),
   blocked: listOf(fields({ ...portFields, service: word })),
   closedPorts: optional(listOf(number)),
@@ -84,13 +88,28 @@ export function isIncomplete({ reasons, isCompared }: Pick<Verdict, 'reasons' | 
   return reasons.length === 0 && !isCompared;
 }
 
-export function readVerdicts(deadline: Deadline): Promise<Map<string, Verdict>> {
-  return readRecords(nodeAttributes.testVerdict, verdictShape, deadline);
+export async function readVerdicts(deadline: Deadline): Promise<Map<string, Verdict>> {
+  const verdicts = await readRecords(nodeAttributes.testVerdict, verdictShape, deadline);
+  return new Map([...verdicts].map(([node, one]) => [node, { ...one, reasons: one.reasons.map(received) }]));
 }
 
 /** @throws Failure as runOk. */
 export function publishVerdict(verdict: Verdict, deadline: Deadline): Promise<void> {
-  return publishRecord(nodeAttributes.testVerdict, verdict, deadline);
+  return publishRecord(nodeAttributes.testVerdict, { ...verdict, reasons: verdict.reasons.map(toSend) }, deadline);
+}
+
+/** Every release can read a remedy that is one line; the steps travel in the parts. Long lists are cut, to fit into a node attribute. */
+function toSend(reason: Finding): Finding {
+  const short = (one: Finding) => ({ ...one, ...(one.items && { items: sampleOf(one.items, shownItems - 1) }) });
+  const { items, summary, ...rest } = reason;
+  const heading = reason.parts && summary ? { summary } : {};
+  return { ...rest, ...heading, remedy: remedyText(reason.remedy ?? ''), parts: partsOf(reason).map(short) };
+}
+
+/** Releases up to 0.5.0 send no parts, and a remedy in pieces of sentences. */
+function received(reason: Finding): Finding {
+  const { parts, remedy = '' } = reason;
+  return { ...reason, remedy: parts ? (mergeFindings(...parts).remedy ?? '') : joinedSteps([remedy].flat()) };
 }
 
 /** The last demand for a test from each node. */

@@ -1,5 +1,4 @@
 import { ageText, type Finding, listText, problem, warning } from '../findings/finding';
-import { remedyLines } from '../findings/remedy';
 import { isSamePort, portText } from '../host/network/sockets';
 import { valueIfKnown, valueOrSkip } from '../inspection/fact';
 import { accountDifferences, interfaceDifferences } from '../inspection/facts/node-differences';
@@ -162,9 +161,8 @@ function ownerFindings(facts: ReadinessFacts): Finding[] {
     { node: facts.exchanged.activeNode, accounts: owners.accounts },
     { node: clusterOrSkip(facts).node, accounts: valueOrSkip(facts.accounts) },
   ];
-  // As lines of text, which every release can read in a verdict.
   return accountDifferences(owners, nodes, settingsOrSkip(facts).directory).map(({ text, advice }) =>
-    warning(text, [...remedyLines(advice), 'then run xcatha-setup again where you did'].join('\n')),
+    warning(text, [advice, 'then run xcatha-setup again where you did']),
   );
 }
 

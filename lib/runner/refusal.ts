@@ -1,4 +1,5 @@
-import { type Finding, findingMessage } from '../findings/finding';
+import type { Finding } from '../findings/finding';
+import { findingMessage } from '../findings/render';
 
 /** The set-up cannot begin: nothing was changed. Each problem says what is wrong and what to do. */
 export class Refusal extends Error {

@@ -27,7 +27,7 @@ export function restoreProblem(target: RestoreTarget): Finding | undefined {
   if (storage.manifest) {
     return problem(
       `${options.directory} holds data set ${storage.manifest.set}, and a restore never overwrites data`,
-      remedy`to go back to the backup, stop the management node (${{ stop: groupId }}) and move everything out of that directory, .xcatha too`,
+      remedy`to go back to the backup, stop the management node: ${{ stop: groupId }}; then move everything out of that directory, .xcatha too`,
     );
   }
   const inTheWay = problem(
@@ -48,7 +48,7 @@ export function runningProblem({ cib, situation }: Cluster): Finding | undefined
   if (!data || !isStarted(data) || stoppedOnPurpose(cib).includes(groupId)) return undefined;
   return problem(
     `the management node runs on ${data.nodes.join(', ')} with its data`,
-    remedy`if that data is lost, stop it first (${{ stop: groupId }})`,
+    remedy`if that data is lost, stop it first: ${{ stop: groupId }}`,
   );
 }
 

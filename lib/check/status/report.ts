@@ -8,7 +8,7 @@ import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
 import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
-import { type Finding, mergeFindings } from '../../findings/finding';
+import { type Finding, headed, mergeFindings } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { isActive } from '../../host/programs/units';
 import { leaseWaits } from '../../host/storage/delays';
@@ -313,7 +313,7 @@ function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: reado
   );
   if (fit.length > 0) return undefined;
   const verdict = why.severity === 'unknown' ? 'may be unable to fail over' : 'cannot fail over';
-  return { ...why, evidence: `the management node ${verdict}: ${why.evidence}` };
+  return headed(`the management node ${verdict}`, why);
 }
 
 /**

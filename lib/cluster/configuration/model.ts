@@ -1,4 +1,4 @@
-import { type Action, joinRemedies, type Remedy } from '../../findings/remedy';
+import type { Action, Remedy } from '../../findings/remedy';
 import {
   arbiterId,
   type Device,
@@ -162,7 +162,7 @@ export const provider = 'xcat';
  */
 export function forResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
   const named = new Set(resources.map((id) => (isBesideGroup(id) ? id : groupId)));
-  return joinRemedies([...(named.size > 0 ? named : [groupId])].map(action), ' and ');
+  return [...(named.size > 0 ? named : [groupId])].map(action);
 }
 
 export function cleanupOf(resources: readonly string[]): Remedy {

@@ -1,6 +1,7 @@
 import { groupId } from '../../cluster/configuration/model';
 import { isStarted } from '../../cluster/state/situation';
-import { findingMessage, listText, mergeFindings } from '../../findings/finding';
+import { listText, mergeFindings } from '../../findings/finding';
+import { findingMessage } from '../../findings/render';
 import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
 import { forecastMove } from '../../inspection/facts/forecast';

@@ -1,6 +1,6 @@
 import { shareddata } from '../../cluster/configuration/resources';
-import { findingMessage } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
+import { findingMessage } from '../../findings/render';
 import { run } from '../../host/programs/run';
 import { notAttached } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';

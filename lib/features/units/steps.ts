@@ -1,5 +1,6 @@
 import { rmSync } from 'node:fs';
-import { findingMessage, listText } from '../../findings/finding';
+import { listText } from '../../findings/finding';
+import { findingMessage } from '../../findings/render';
 import { reloadUnits } from '../../host/programs/owned-units';
 import { isTied, type SocketTie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
 import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';

@@ -1,4 +1,4 @@
-import { guarded, joinRemedies, type Remedy, remedy } from '../../findings/remedy';
+import { guarded, type Remedy, remedy } from '../../findings/remedy';
 import { pruning } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
@@ -88,7 +88,7 @@ export function accountDifferences(
         return remedy`on ${one.node}: ${guarded(hasOldId, `${change} ${wanted} ${word} && ${files}`, `${name} is not ${own} here`)}`;
       });
       const whose = `${kind.slice(0, -1)} ${number}, who owns files there, is ${name} on ${first?.node}`;
-      return [{ text: `${whose} and ${said.join(', ')}`, advice: joinRemedies(commands, '; ') }];
+      return [{ text: `${whose} and ${said.join(', ')}`, advice: commands }];
     });
   });
 }

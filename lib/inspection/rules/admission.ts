@@ -67,7 +67,7 @@ export function dataSetProblem(
     // Mounting a disk on two nodes corrupts it.
     return problem(
       `${directory} holds no data set here, and the management node runs on ${activeOn}`,
-      remedy`if the cluster mounts it, run this there, or move the management node here first (${{ move: groupId }}), and never mount it by hand; else mount it; ${lostStorageAdvice}`,
+      remedy`if the cluster mounts it, run this there, or move the management node here first: ${{ move: groupId }}; never mount it by hand then; else mount it; ${lostStorageAdvice}`,
     );
   }
   if (isRemoving) {
@@ -101,7 +101,7 @@ export function dataSetProblem(
 export function notMountedProblem(directory: string, after: string): Finding {
   return problem(
     `${directory} is not mounted here, and ${after} is to mount it`,
-    remedy`move that resource to this node first (${{ move: after }}, and when it has arrived ${{ clear: after }})`,
+    remedy`move that resource to this node first: ${{ move: after }}; when it has arrived: ${{ clear: after }}`,
   );
 }
 

@@ -132,7 +132,7 @@ export function conflicts(cib: Cib, database: keyof typeof databaseTypes, nodes:
     .map(({ attributes: { id = '', type } }) =>
       problem(
         `the cluster runs ${type} already, as its resource ${id}, and would start it again while its data is copied`,
-        remedy`stop it (${{ stop: id }}), delete it, and start the service with systemctl`,
+        remedy`stop it: ${{ stop: id }}; then delete it, and start the service with systemctl`,
       ),
     );
 }

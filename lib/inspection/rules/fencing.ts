@@ -3,7 +3,7 @@ import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/
 import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/levels';
 import { arbiterTimingCorrections, canHarm, skippedPowerOn, withNewArbiter } from '../../cluster/fencing/plan';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { joinRemedies, type Remedy, remedy } from '../../findings/remedy';
+import { type Remedy, remedy } from '../../findings/remedy';
 import { canonicalIp } from '../../host/network/ip-address';
 import { type Cib, fencingState, findResource, valuesOf } from '../../pacemaker/cib';
 import { hasQuorumDevice } from '../../pacemaker/corosync';
@@ -45,7 +45,7 @@ export const fencingChecks: readonly Check[] = [
     if (!fencing.devices.some(({ kind, isEnabled }) => isEnabled && kind !== 'arbiter')) {
       return problem(
         'the cluster has no fencing device',
-        remedy`${risk}: configure one for each node (${{ createDevice: 'any' }})`,
+        remedy`${risk}: configure one for each node: ${{ createDevice: 'any' }}`,
       );
     }
     return mergeFindings(
@@ -99,7 +99,7 @@ export const fencingChecks: readonly Check[] = [
     const bans = own.map((ban) => ({ ban }));
     return warning(
       `may run on the node that it fences: ${listText(own.map(({ resource }) => resource))}`,
-      remedy`ban it there, so that the other node monitors it: ${joinRemedies(bans, ' and ')}`,
+      remedy`ban it there, so that the other node monitors it: ${bans}`,
     );
   }),
   check('fencing-tie', 'an isolated node does not fence the healthy one', (facts) => {
@@ -119,7 +119,7 @@ export const fencingChecks: readonly Check[] = [
     });
     return warning(
       'when the two nodes lose each other, each may fence the other at once',
-      remedy`an active node that has lost its network may fence the healthy node: ${joinRemedies(commands, ', then ')}`,
+      remedy`an active node that has lost its network may fence the healthy node: ${commands}`,
     );
   }),
   check('fencing-failures', 'no fencing device and no fencing action has failed', (facts) => {

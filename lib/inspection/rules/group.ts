@@ -9,7 +9,7 @@ import {
 import { bans, movesInEffect, registeredParameters } from '../../cluster/state/group';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { joinRemedies, remedy } from '../../findings/remedy';
+import { remedy } from '../../findings/remedy';
 import { wordsOf } from '../../ocf/parameters';
 import { type Cib, childrenOf, findConstraint, findResource } from '../../pacemaker/cib';
 import type { ServiceName } from '../../services/catalogue';
@@ -133,10 +133,7 @@ export const groupChecks: readonly Check[] = [
     const effect = left.some(({ way }) => way === 'to')
       ? 'moves back to that node as soon as it can, a second outage after each failure there'
       : 'cannot fail over to that node';
-    const clear = joinRemedies(
-      [...new Set(left.map(({ resource }) => resource))].map((id) => ({ clear: id })),
-      ', ',
-    );
+    const clear = [...new Set(left.map(({ resource }) => resource))].map((id) => ({ clear: id }));
     const advice = remedy`left by a move; until it is cleared the management node ${effect}: ${clear}`;
     return warning(ids, advice);
   }),

@@ -59,7 +59,7 @@ export function peerMountProblem(directory: string, { resource, node: peer }: Pe
   const move = { command: `crm_resource --move --resource ${resource} --node ${node}` };
   return problem(
     `the cluster has mounted ${directory} on ${peer}`,
-    remedy`do not mount it here too; move it (${move}), run this again, and then clear that constraint (${{ clear: resource }})`,
+    remedy`do not mount it here too; move it: ${move}; run this again, and then clear that constraint: ${{ clear: resource }}`,
   );
 }
 

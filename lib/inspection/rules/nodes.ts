@@ -87,11 +87,11 @@ export const nodeChecks: readonly Check[] = [
     nodes.sort((one, other) => Number(other.node === owners.from) - Number(one.node === owners.from));
     const different = accountDifferences(owners, nodes, directory);
     if (different.length === 0) return ok(`${owners.users.length + owners.groups.length} beside root`);
-    const commands = different.map(({ advice }) => remedy`${advice}; `);
-    return warning(
-      different.map(({ text }) => text).join('; '),
-      remedy`${commands.flat()}then run xcatha-setup again where you did`,
-    );
+    const commands = different.map(({ advice }) => advice);
+    return warning(different.map(({ text }) => text).join('; '), [
+      ...commands,
+      'then run xcatha-setup again where you did',
+    ]);
   }),
   check('nodes-interfaces', "the interfaces that xCAT's tables name exist on all nodes", (facts) => {
     requireActive(facts);

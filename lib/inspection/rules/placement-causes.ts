@@ -5,7 +5,7 @@ import { moveConstraints } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
-import { joinRemedies, type Remedy, remedy } from '../../findings/remedy';
+import { type Remedy, remedy } from '../../findings/remedy';
 import { ReturnCode } from '../../ocf/return-codes';
 import {
   attributesOfNode,
@@ -87,10 +87,7 @@ export function probeFinding(cib: Cib, name: string, resources = essentialIds(ci
 export function cleanupWithStorage(cib: Cib, ids: readonly string[]): Remedy {
   const storage = storageIds(cib).filter((id) => ids.includes(id));
   const own = ids.filter((id) => !storage.includes(id));
-  return joinRemedies(
-    [...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupOf(own)] : [])],
-    ' and ',
-  );
+  return [...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupOf(own)] : [])];
 }
 
 function isOwn(cib: Cib, id: string): boolean {

@@ -57,7 +57,7 @@ export function removalProblem(place: RemovalState): Finding | undefined {
   const isElsewhere = registered && active !== undefined && active !== node;
   if (found === undefined && (registered || copyingBack) && !isElsewhere) {
     if (place.peerMount) return peerMountProblem(directory, place.peerMount, node);
-    const start = registered ? remedy`the management node here (${{ start: groupId }})` : 'its resource here';
+    const start = registered ? remedy`the management node here: ${{ start: groupId }}` : 'its resource here';
     const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start ${start}, else mount it (findmnt --target ${directory} shows what is there now), and run it again; ${lostStorageAdvice}`;
     return problem(`${directory} holds no data set, and that of this node, ${set}, should be there`, advice);
   }
@@ -66,7 +66,7 @@ export function removalProblem(place: RemovalState): Finding | undefined {
   if (holder === undefined) {
     return problem(
       `nothing in ${directory} says which node was the management node last`,
-      remedy`start it on the node that is to keep the data (${{ start: groupId }}), and run this again there`,
+      remedy`start it on the node that is to keep the data: ${{ start: groupId }}; then run this again there`,
     );
   }
   if (holder === node) return undefined;

@@ -2,7 +2,7 @@ import { cleanupOf, forResources, groupId } from '../../cluster/configuration/mo
 import { groupFailures } from '../../cluster/state/failures';
 import { stoppedOnPurpose } from '../../cluster/state/group';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
-import { type Finding, listText, mergeFindings, problem, warning } from '../../findings/finding';
+import { type Finding, headed, listText, mergeFindings, problem, warning } from '../../findings/finding';
 import { onlyWithout, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
@@ -93,9 +93,7 @@ function placementObstacles(outcome: Fact<SimulationResult>, node: string): Obst
     'crm_simulate --live-check --show-scores shows the scores',
   );
   return (causes.length > 0 ? causes : [unexplained]).map((cause) =>
-    leavesAgain
-      ? { id, ...cause, evidence: `it would move away again at once: ${cause.evidence}`, isOverridable: true }
-      : { id, ...cause },
+    leavesAgain ? { id, ...headed('it would move away again at once', cause), isOverridable: true } : { id, ...cause },
   );
 }
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
-import { joinRemedies, remedy } from '../../findings/remedy';
+import { remedy } from '../../findings/remedy';
 import { contentMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../inspection/fact';
 import { versionFile } from '../../xcat/layout';
@@ -169,7 +169,7 @@ function filesFinding(
   ];
   const found = warning(
     [...texts.slice(0, namedLimit.warning), ...(more > 0 ? [`and ${more} more`] : [])].join(', '),
-    remedy`${effects.join('; ')}: ${joinRemedies(steps, '; ')}`,
+    remedy`${effects.join('; ')}: ${steps}`,
   );
   return { ...mergeFindings(found, ...uncompared), pending, ...(more > 0 && { details: texts }) };
 }

@@ -41,7 +41,7 @@ export function fileChoices({ own, other }: Pair, { name, here, there }: Differe
   // A user's credentials, whose home may be elsewhere on the other host.
   if (name.startsWith('~')) {
     const copy = `rsync -a --ignore-existing ${name}/ ${shellWord(`${second.node}:${name}/`)}`;
-    return [remedy`to copy ${name} to ${second.node}, on ${first.node}: ${onlyOnNode(first.node, copy)}`];
+    return [remedy`to copy ${name} to ${second.node} ${onlyOnNode(first.node, copy)}`];
   }
   const file = shellWord(name);
   const list = ({ entry }: Side) => `ls -ld ${[name, entry?.[2] ?? []].flat().map(shellWord).join(' ')}`;
@@ -49,13 +49,13 @@ export function fileChoices({ own, other }: Pair, { name, here, there }: Differe
     ? `${list(first)}; ${over(second, list(second))}; ${over(second, `cat ${file}`)} | diff -u ${file} -`
     : `${list(first)}; diff -u /dev/null ${file}`;
   const choice = (text: string, at: Side, peer: Side, command: string) =>
-    remedy`${text}, on ${at.node}: ${ifUnchanged(at, fileTest(file, at.entry), command, over(peer, fileTest(file, peer.entry)))}`;
+    remedy`${text} ${ifUnchanged(at, fileTest(file, at.entry), command, over(peer, fileTest(file, peer.entry)))}`;
   const copy = (from: Side, to: Side) => choice(`to copy it to ${to.node}`, from, to, copyCommand(name, from, to));
   const copies = sides.some((side) => mayBelongTo(side, name))
     ? ["it may hold a host's own address, name or identity, so do not copy it, but edit it on each host"]
     : [copy(first, second), ...(second.entry ? [copy(second, first)] : [])];
   return [
-    remedy`to see how ${name} differs, on ${first.node}: ${onlyOnNode(first.node, show)}`,
+    remedy`to see how ${name} differs ${onlyOnNode(first.node, show)}`,
     ...copies,
     ...(second.entry ? [] : [choice('or to remove it', first, second, `rm ${file}`)]),
   ];
@@ -93,7 +93,7 @@ export function modeChoices({ own, other }: Pair, { name, here, there }: Differe
     const test =
       mode === undefined ? fileTest(directory, undefined) : `stat -Lc %a ${directory} | grep -qx ${mode.toString(8)}`;
     const command = wanted === undefined ? 'rmdir' : `install -d -m ${wanted.toString(8).padStart(5, '0')}`;
-    return remedy`to have ${name} as on ${model.node}, on ${at.node}: ${ifUnchanged(at, test, `${command} ${directory}`)}`;
+    return remedy`to have ${name} as on ${model.node} ${ifUnchanged(at, test, `${command} ${directory}`)}`;
   };
   return [choice(other, there, own, here), choice(own, here, other, there)];
 }
@@ -105,5 +105,5 @@ function over({ node }: Host, command: string): string {
 
 function ifUnchanged({ node }: Host, test: string, command: string, ...more: readonly string[]): Remedy {
   const otherwise = `this is for ${node}, and for the state that was compared`;
-  return guarded([isNodeTest(node), test, ...more].join(' && '), command, otherwise);
+  return { ...guarded([isNodeTest(node), test, ...more].join(' && '), command, otherwise), host: node };
 }

@@ -1,5 +1,5 @@
-import { findingMessage } from '../../findings/finding';
 import { remedyText } from '../../findings/remedy';
+import { findingMessage } from '../../findings/render';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { obstacleFindings } from './checks';

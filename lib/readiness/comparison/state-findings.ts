@@ -1,5 +1,5 @@
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
-import { joinRemedies, type Remedy, remedy } from '../../findings/remedy';
+import { type Remedy, remedy } from '../../findings/remedy';
 import { type Route, routeFinder } from '../../host/network/routes';
 import { NotApplicable } from '../../inspection/fact';
 import { timeConfigFiles } from '../../services/ntp/time-config';
@@ -137,10 +137,7 @@ export function jobFinding({ own, other, isExempt }: Pair): Finding {
   const lone = [...onlyOn(own, other), ...onlyOn(other, own)];
   const found = (some: typeof lone, first: string) => {
     const steps = some.slice(0, namedJobs).flatMap((one) => one.steps);
-    return warning(
-      sampleText([...new Set(some.map(({ text }) => text))], namedJobs),
-      joinRemedies([first, ...steps, ifIntended], '; '),
-    );
+    return warning(sampleText([...new Set(some.map(({ text }) => text))], namedJobs), [first, ...steps, ifIntended]);
   };
   const [ofXcat, rest] = [lone.filter(({ isForXcat }) => isForXcat), lone.filter(({ isForXcat }) => !isForXcat)];
   const warnings = [

@@ -1,6 +1,6 @@
 import { databaseFor } from '../../database/engines';
 import { pastChanges, siteUnitsToRestore } from '../../features/units/steps';
-import { findingMessage } from '../../findings/finding';
+import { findingMessage } from '../../findings/render';
 import {
   changedSinceSaved,
   discardOriginalFiles,

@@ -210,25 +210,25 @@ test('without fence-xcatha, a quorum device settles a fence race but a fencing d
   );
   t.match(
     none?.advice,
-    /fencing_topology mn1: fence-xcatha,fence-mn1 mn2: fence-xcatha,fence-mn2, then crm resource start fence-xcatha$/,
+    /fencing_topology mn1: fence-xcatha,fence-mn1 mn2: fence-xcatha,fence-mn2 and crm resource start fence-xcatha$/,
   );
   t.match(remedyText(none?.remedy ?? '', 'pcs'), /pcs stonith create fence-xcatha fence_xcatha ip=10\.88\.0\.100 pcmk/);
   t.match(
     remedyText(none?.remedy ?? '', 'pcs'),
-    / --disabled, then .* and pcs stonith level add 1 mn2 fence-xcatha fence-mn2, then pcs stonith enable fence-xcatha$/,
+    / --disabled and .* and pcs stonith level add 1 mn2 fence-xcatha fence-mn2 and pcs stonith enable fence-xcatha$/,
   );
   const own = await verdict((text) => noArbiter(text).replaceAll('devices="fence-xcatha,', 'devices="'));
-  t.match(own?.advice, /then put fence-xcatha in front of the devices of each fencing level \(mn1: .*\), then crm/);
+  t.match(own?.advice, /; put fence-xcatha in front of the devices of each fencing level \(mn1: .*\), then crm/);
   const kdump = await verdict((text) =>
     bare(text)
       .replace('<resources>', '$&<primitive id="kdump" class="stonith" type="fence_kdump"/>')
       .replace('name="pcmk_reboot_action" value="off"', 'name="pcmk_reboot_timeout" value="3m"'),
   );
-  t.match(kdump?.advice, 'fencing_topology mn1: kdump fence-xcatha,fence-mn1 mn2: kdump fence-xcatha,fence-mn2,');
+  t.match(kdump?.advice, 'fencing_topology mn1: kdump fence-xcatha,fence-mn1 mn2: kdump fence-xcatha,fence-mn2 and ');
   t.match(kdump?.advice, '--resource fence-mn1 --set-parameter pcmk_off_timeout --parameter-value 3m');
   t.match(
     remedyText(kdump?.remedy ?? '', 'pcs'),
-    'level add 1 mn2 kdump and pcs stonith level add 2 mn2 fence-xcatha fence-mn2,',
+    'level add 1 mn2 kdump and pcs stonith level add 2 mn2 fence-xcatha fence-mn2 and ',
   );
   const delayed = (text: string) =>
     bare(text).replace('name="dc-deadtime" value="2s"', 'name="priority-fencing-delay" value="15s"');

@@ -1,4 +1,5 @@
 import { mkdirSync } from 'node:fs';
+import { remedyLines } from '../printed';
 import { test } from 'tap';
 import { buildStatusReport, statusCode } from '../../../lib/check/status/report';
 import { findStuckBoots } from '../../../lib/check/stuck-boots';
@@ -60,7 +61,7 @@ test('check and status name the stuck nodes with the command, and the exit code 
   });
   t.match(
     text,
-    /\ncompute nodes +3 nodes have not advanced .*:\n +reset them.*:\n +if .* then rpower 'cn\[1-2\],cn4' boot; else .*; fi\n$/,
+    /\ncompute nodes +3 nodes have not advanced .*\n.*\n +to do: reset them.*:\n +if .* then rpower 'cn\[1-2\],cn4' boot; else .*; fi\n$/,
   );
   t.hasStrict(json, { toReset: ['cn1', 'cn2', 'cn4'], toInspect: [] });
   t.equal(code, 0);
@@ -123,7 +124,7 @@ test('the passive node does not ask xCAT', async (t) => {
 
 test('10,000 scattered nodes take one query, and each command fits on a line of a terminal', async (t) => {
   const { check, json, queries } = await shown(Array.from({ length: 10_000 }, (_, at) => booting(`compute${2 * at}`)));
-  const commands = check.adviceLines.filter((line) => line.includes(' then rpower '));
+  const commands = remedyLines(check.remedy).filter((line) => line.includes(' then rpower '));
   t.equal(queries, 1);
   t.ok(commands.every((line) => line.length < 4096));
   t.strictSame(

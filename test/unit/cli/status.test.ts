@@ -138,7 +138,7 @@ test('status reports each unhealthy state with its message and exit code', async
   t.equal(statusCode(stopped), 2);
   t.match(
     describeStatus(stopped, plain, now),
-    /does not run[\s\S]*\nnote +g-xcat has been stopped by an administrator: /,
+    /does not run[\s\S]*\nnote +g-xcat has been stopped by an administrator\n/,
   );
 
   const partly = await report(
@@ -302,7 +302,7 @@ test("the passive node's readiness is shown with its age and affects the exit co
   } as const;
   const bad: StatusReport = { ...healthy, readiness: [{ ...ready, state: 'not-ready', reasons: [reason] }] };
   const text = describeStatus(bad, plain, now);
-  t.match(text, /\nreadiness +mn1 is not ready \(tested 40 s ago\)\n +named is masked: unmask it\n/);
+  t.match(text, /\nreadiness +mn1 is not ready \(tested 40 s ago\)\n +named is masked\n +to do: unmask it\n/);
   t.notMatch(text, 'ready to fail over');
   t.equal(statusCode(bad), 1);
   t.strictSame(JSON.parse(statusAsJson(bad)).readiness, [

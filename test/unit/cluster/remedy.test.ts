@@ -1,11 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
 import { warning } from '../../../lib/findings/finding';
-import { onlyOnNode, remedy, remedyLines, remedyText } from '../../../lib/findings/remedy';
+import { onlyOnNode, remedy, remedyText } from '../../../lib/findings/remedy';
 import { Refusal } from '../../../lib/runner/refusal';
+import { remedyLines } from '../printed';
 
 test('advice with several commands prints each on its own line, without punctuation', async (t) => {
-  const advice = remedy`move it here first (${{ move: 'fs' }}, and when it has arrived ${{ clear: 'fs' }}, then ${{ command: 'sync' }}); never mount it (by hand)`;
+  const advice = remedy`move it here first: ${{ move: 'fs' }}, and when it has arrived ${[{ clear: 'fs' }, { command: 'sync' }]}; never mount it (by hand)`;
   t.strictSame(remedyLines(advice, 'crm'), [
     'move it here first:',
     '  crm resource move fs force',
@@ -16,13 +17,13 @@ test('advice with several commands prints each on its own line, without punctuat
   ]);
   t.match(
     remedyText(advice, 'crm'),
-    /^move it here first \(crm resource move fs force, and when .*, then sync\); never/,
+    /^move it here first: crm resource move fs force; and when .*; sync; never/,
   );
 });
 
 test('an action that needs several pcs commands lists them all', async (t) => {
   const levels = { setLevels: [{ node: 'mn1', levels: [['a', 'b'], ['c']] }] };
-  t.strictSame(remedyLines(levels, 'pcs'), ['  pcs stonith level add 1 mn1 a b', '  pcs stonith level add 2 mn1 c']);
+  t.strictSame(remedyLines(levels, 'pcs'), ['run:', '  pcs stonith level add 1 mn1 a b', '  pcs stonith level add 2 mn1 c']);
   t.equal(remedyText(levels, 'pcs'), 'pcs stonith level add 1 mn1 a b and pcs stonith level add 2 mn1 c');
 });
 
@@ -30,9 +31,9 @@ test('a command line stands alone on its line, also in a refusal, even if it is 
   const advice = remedy`copy it: ${{ command: 'cp a b' }}; then compare`;
   t.strictSame(remedyLines(advice), ['copy it:', '  cp a b', 'then compare']);
   t.strictSame(new Refusal([warning('b is old', advice)]).problems, [
-    'b is old:\n  copy it:\n    cp a b\n  then compare',
+    'b is old\n  to do: copy it:\n           cp a b\n         then compare',
   ]);
-  t.strictSame(new Refusal([warning('b is old', { command: 'cp a b' })]).problems, ['b is old:\n    cp a b']);
+  t.strictSame(new Refusal([warning('b is old', { command: 'cp a b' })]).problems, ['b is old\n  to do: run:\n           cp a b']);
 });
 
 test('a command for one node fails on another, and without an answer of the cluster, and says so', async (t) => {
@@ -46,8 +47,8 @@ test('a command for one node fails on another, and without an answer of the clus
     t.strictSame(pasted(answer), [1, 'not done: this is for mn2\n'], answer);
 });
 
-test('a single action stays in its sentence', async (t) => {
-  t.strictSame(remedyLines(remedy`fix it, then ${{ cleanup: 'a' }}`, 'pcs'), ['fix it, then pcs resource cleanup a']);
+test('a single action has a line of its own too', async (t) => {
+  t.strictSame(remedyLines(remedy`fix it, then ${{ cleanup: 'a' }}`, 'pcs'), ['fix it, then:', '  pcs resource cleanup a']);
   t.strictSame(remedyLines('', 'pcs'), []);
 });
 

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import type { Test } from 'tap';
 import { provisionFor } from '../../../lib/database/provisions';
 import { partProblem, signatureProblem } from '../../../lib/features/drbd/admission';
-import { remedyLines } from '../../../lib/findings/remedy';
 import { bootId } from '../../../lib/host/run-state';
 import { accountDifferences } from '../../../lib/inspection/facts/node-differences';
 import { unlistedFinding } from '../../../lib/inspection/rules/cluster';
@@ -15,6 +14,7 @@ import { ownCopyFinding } from '../../../lib/readiness/comparison/own-copy-findi
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../check/drbd-samples';
 import { checked, goodFacts } from '../check/samples';
+import { remedyLines } from '../printed';
 import { onHost } from '../readiness/comparison/hosts';
 import { sourceTree } from '../support';
 import type { Hosts } from './hosts';
@@ -41,7 +41,7 @@ export interface Row {
 }
 
 const linesOf = (finding) => remedyLines(finding.remedy);
-const adviceOf = (facts, id: string) => checked(facts).find((one) => one.id === id).adviceLines;
+const adviceOf = (facts, id: string) => linesOf(checked(facts).find((one) => one.id === id));
 const writing = (files: Record<string, string>) => (hosts: Hosts) => hosts.write(files);
 
 /** A command of a page, from a block or from the text. */

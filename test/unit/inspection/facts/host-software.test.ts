@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { test } from 'tap';
 import { pendingUpgrade } from '../../../../lib/database/mariadb/server';
-import { remedyLines } from '../../../../lib/findings/remedy';
 import { upgradedUnattended } from '../../../../lib/host/packages';
 import { selinuxState } from '../../../../lib/host/selinux';
 import { packagedFileFacts } from '../../../../lib/inspection/facts/packaged-files';
@@ -13,6 +12,7 @@ import { firewallCheck } from '../../../../lib/readiness/firewall';
 import { installedServices, missingServices, packagesText } from '../../../../lib/services/required/required-services';
 import { machine, type Program } from '../../agents/machine';
 import { checked, goodFacts, networkdLink, passiveFacts } from '../../check/samples';
+import { remedyLines } from '../../printed';
 
 const soon = () => Deadline.in(60_000);
 

@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import { type CheckFacts, exitCodeOf } from '../../../../lib/check/inspect';
+import { unwrapped } from '../../printed';
 import { describeResults } from '../../../../lib/cli/check';
 import { pendingComparison } from '../../../../lib/readiness/comparison/checks';
 import { compareSection, pairOf } from '../../../../lib/readiness/comparison/pair';
@@ -152,7 +153,7 @@ test('the note is short, complete with --all, and no part of the exit code', asy
   t.equal(exitCodeOf(found.map(({ state }) => state)), 0);
   const short = describeResults(found, { colour: false }, 'found');
   t.match(
-    short,
+    unwrapped(short),
     'files only on mn1: /etc/slurm/ (40 files); files that differ: /etc/motd; packages only on mn1: nmap; packages in other versions: bash',
   );
   t.notMatch(short, '39.conf');

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
-import { remedyLines } from '../../../../lib/findings/remedy';
 import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
 import { measure } from '../../../../lib/readiness/comparison/measure';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
+import { remedyLines } from '../../printed';
 import { key, minute, onHost } from './hosts';
 
 // The commands run as printed, with the real shell and rsync. Each host has its tree below a root of its own. While a command runs on a
@@ -228,12 +228,12 @@ test('for a packaged file, the same version is advised, and a copy only if the h
 });
 
 test('a name with a line end gets no command', async (t) => {
-  t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 1, 0: /rename the files/ });
+  t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 2, 0: /rename the files/ });
 });
 
 test('a verdict refers to check for the commands', async (t) => {
   t.match((await pair(t, { a: '' }, {}, { isForTakeover: true })).lines, {
-    length: 1,
+    length: 2,
     0: /xcatha-setup check gives the commands/,
   });
 });

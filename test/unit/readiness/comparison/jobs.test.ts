@@ -1,8 +1,9 @@
 import { chmodSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { remedyLines, remedyText } from '../../../../lib/findings/remedy';
+import { remedyText } from '../../../../lib/findings/remedy';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
 import { jobFinding, unguardedFindings } from '../../../../lib/readiness/comparison/state-findings';
+import { remedyLines } from '../../printed';
 import { listed, onHost } from './hosts';
 
 const guard = '/usr/sbin/xcatha-failover --is-active';
@@ -100,7 +101,7 @@ test("a package's timer, and a path in a unit's environment, are found", async (
 test('a job that one host lacks comes with its line, ready to paste', async (t) => {
   const first = await hostWith(t, 'mn1', { '/etc/crontab': crontab([`${guard} && tabprune`, 'fstrim /']) });
   const lines = remedyLines(jobFinding(pairOf(first, await hostWith(t, 'mn2', {}), 'mn1')).remedy);
-  t.match(lines[0], /on mn2, add to \/etc\/crontab:$/);
+  t.match(lines[1], /on mn2, add to \/etc\/crontab:$/);
   t.same(
     lines.filter((line) => line.startsWith(' ')),
     ['tabprune', 'fstrim /'].map((command) => `  0 3 * * * root ${guard} && ${command}`),

@@ -1,0 +1,65 @@
+import { type Finding, findingText, type Message, partsOf, sampleOf } from './finding';
+import { type ClusterShell, commandsOf, type Remedy, stepsOf } from './remedy';
+
+/** The width of prose where the output is no terminal. */
+export const plainWidth = 100;
+
+export interface Layout {
+  readonly width?: number;
+  /** What precedes the summary, such as "warning: " or blanks. The other lines are aligned with its end. */
+  readonly label?: string;
+  readonly shell?: ClusterShell;
+  /** Whether a long list is shown in full. */
+  readonly allItems?: boolean;
+}
+
+/**
+ * A message as lines for an administrator: the summary and the items of each part, and below them its remedy. Parts that have the same
+ * remedy are followed by it once.
+ */
+export function render(message: Message, layout: Layout = {}): string[] {
+  const { label = '', width } = layout;
+  if (typeof message === 'string') return wrap(message, label, width);
+  const margin = ' '.repeat(label.length);
+  const heading = message.parts && message.summary;
+  const parts = partsOf(message);
+  const remedies = parts.map(({ remedy = '' }) => JSON.stringify(remedy));
+  const lines = [...new Set(remedies)].flatMap((key) => {
+    const alike = parts.filter((_, at) => remedies[at] === key);
+    const seen = alike.flatMap(({ evidence, summary, items = [] }) => [
+      ...wrap(summary ? `${summary}:` : evidence, heading ? margin : label, width),
+      ...(layout.allItems ? items : sampleOf(items)).flatMap((item) => wrap(item, `${margin}- `, width)),
+    ]);
+    const lead = message.severity === 'ok' ? 'note:  ' : 'to do: ';
+    return [...seen, ...remedyLines(alike[0]?.remedy ?? '', lead.padStart(label.length || lead.length + 2), layout)];
+  });
+  return [...(heading ? wrap(`${heading}:`, label, width) : []), ...lines];
+}
+
+/** A command has a line of its own, below the sentence that introduces it. It is never wrapped, so that it can be pasted. */
+function remedyLines(remedy: Remedy, label: string, { width, shell }: Layout): string[] {
+  const margin = ' '.repeat(label.length);
+  const given = stepsOf(remedy);
+  const steps = typeof given[0] === 'object' ? ['run', ...given] : given;
+  return steps.flatMap((step, at) => {
+    if (typeof step !== 'string') return commandsOf(step, shell).map((command) => `${margin}  ${command}`);
+    const text = typeof steps[at + 1] === 'object' ? step.replace(/[,:]?$/, ':') : step;
+    return wrap(text, at === 0 ? label : margin, width);
+  });
+}
+
+/** Prose after a label, broken at blanks only, so that a long path stays whole. A line of the text that is indented stays as it is. */
+export function wrap(text: string, label = '', width = plainWidth): string[] {
+  const room = Math.max(width - label.length, 20);
+  const longest = new RegExp(`\\S.{0,${room - 1}}(?= |$)|\\S+`, 'gs');
+  return text
+    .split('\n')
+    .flatMap((line) => (line.startsWith(' ') ? line : (line.match(longest) ?? [])))
+    .map((line, at) => `${at === 0 ? label : ' '.repeat(label.length)}${line}`.trimEnd());
+}
+
+/** The lines of a finding as one warning or refusal. Nothing may be appended to it, since it may end with a command. */
+export function findingMessage(finding: Pick<Finding, 'evidence' | 'remedy'>): string {
+  const hasCommand = stepsOf(finding.remedy ?? '').some((step) => typeof step !== 'string' && 'command' in step);
+  return hasCommand ? render({ severity: 'warning', ...finding }, { width: 9999 }).join('\n') : findingText(finding);
+}
