@@ -244,20 +244,20 @@ function arbiterCommands(fencing: Fencing, nodes: readonly string[], own: Device
   const settings = wanted.devices.flatMap(({ id, params }) => {
     const present = deviceOf(fencing, id)?.params ?? params;
     const changed = Object.entries(params).filter(([name, value]) => present[name] !== value);
-    return changed.map(
-      ([name, value]) => `crm_resource --resource ${id} --set-parameter ${name} --parameter-value ${value}`,
-    );
+    return changed.map(([name, value]) => ({
+      command: `crm_resource --resource ${id} --set-parameter ${name} --parameter-value ${value}`,
+    }));
   });
   const topology = nodes.map((node) => orderText(wanted, node)).join(' ');
   const place =
     fencing.levels.length > 0
-      ? `put ${arbiterId} in front of the devices of each fencing level (${topology})`
+      ? `put ${arbiterId} in front of the devices of each fencing level (${topology})${added.length > 0 ? ', then' : ''}`
       : { setLevels: nodes.map((node) => ({ node, levels: levelsFor(wanted, node).map(({ devices }) => devices) })) };
   return [...creations, ...settings, place, ...added.map(({ id }) => ({ enableDevice: id }))];
 }
 
 /** The set-up adds SBD and the watchdog. Whether another device is enough on its own, only the administrator knows. */
-function levelAdvice(fencing: Fencing, node: string, device: Device): string {
+function levelAdvice(fencing: Fencing, node: string, device: Device): Remedy {
   const repair = 'run xcatha-setup again';
   if (isSbd(device) || device.kind === 'watchdog') return repair;
   const levels = levelsFor(fencing, node);
@@ -266,7 +266,7 @@ function levelAdvice(fencing: Fencing, node: string, device: Device): string {
     return `give it a level, after kdump and before the watchdog, then ${repair}`;
   }
   const level = `<fencing-level id="${device.id}-for-${node}" target="${node}" index="${last.index + 1}" devices="${arbiterId},${device.id}"/>`;
-  return `if it can fence ${node} on its own: cibadmin --create --scope fencing-topology --xml-text '${level}', then ${repair}`;
+  return remedy`if it can fence ${node} on its own: ${{ command: `cibadmin --create --scope fencing-topology --xml-text '${level}'` }}; then ${repair}`;
 }
 
 /** The addresses of --ping, as the arbiter takes them. */

@@ -1,5 +1,4 @@
 import { mkdirSync } from 'node:fs';
-import { remedyLines } from '../printed';
 import { test } from 'tap';
 import { buildStatusReport, statusCode } from '../../../lib/check/status/report';
 import { findStuckBoots } from '../../../lib/check/stuck-boots';
@@ -10,6 +9,7 @@ import { Deadline } from '../../../lib/ocf/deadline';
 import { stateDirectory } from '../../../lib/readiness/cache';
 import { siteOf } from '../../../lib/xcat/client';
 import { parseSituation } from '../crm-mon';
+import { remedyLines } from '../printed';
 import { checked, clusterOf, goodFacts, recorded } from './samples';
 
 /** In the recorded cluster mn2 was fenced at this time, and mn1 took over. */

@@ -10,7 +10,8 @@ const plain: Terminal = { write: () => {}, interactive: false, colour: false, co
 test('by default, check prints only warnings and problems with their evidence and advice, and the totals', async (t) => {
   const results = checked(await goodFacts({ dumps: { known: [] }, xcatd: { why: 'xcatd hangs' } }));
   const lines = describeResults(results, plain, 'found')
-.split('\n').filter((line) => !/^ {18}/.test(line));
+    .split('\n')
+    .filter((line) => !/^ {18}/.test(line));
   t.match(lines, [
     'the database',
     /^ {2}warning {2}database-dump /,
@@ -111,7 +112,7 @@ test('advice for a check that passes is labelled as a note', async (t) => {
     evidence: '',
     advice: 'a',
     severity: 'ok',
- remedy: 'a',
+    remedy: 'a',
   } as const;
   t.match(describeResults([row], plain, 'found'), /^ {11}note: {2}a$/m);
 });

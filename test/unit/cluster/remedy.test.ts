@@ -15,15 +15,16 @@ test('advice with several commands prints each on its own line, without punctuat
     '  sync',
     'never mount it (by hand)',
   ]);
-  t.match(
-    remedyText(advice, 'crm'),
-    /^move it here first: crm resource move fs force; and when .*; sync; never/,
-  );
+  t.match(remedyText(advice, 'crm'), /^move it here first: crm resource move fs force; and when .*; sync; never/);
 });
 
 test('an action that needs several pcs commands lists them all', async (t) => {
   const levels = { setLevels: [{ node: 'mn1', levels: [['a', 'b'], ['c']] }] };
-  t.strictSame(remedyLines(levels, 'pcs'), ['run:', '  pcs stonith level add 1 mn1 a b', '  pcs stonith level add 2 mn1 c']);
+  t.strictSame(remedyLines(levels, 'pcs'), [
+    'run:',
+    '  pcs stonith level add 1 mn1 a b',
+    '  pcs stonith level add 2 mn1 c',
+  ]);
   t.equal(remedyText(levels, 'pcs'), 'pcs stonith level add 1 mn1 a b and pcs stonith level add 2 mn1 c');
 });
 
@@ -33,7 +34,9 @@ test('a command line stands alone on its line, also in a refusal, even if it is 
   t.strictSame(new Refusal([warning('b is old', advice)]).problems, [
     'b is old\n  to do: copy it:\n           cp a b\n         then compare',
   ]);
-  t.strictSame(new Refusal([warning('b is old', { command: 'cp a b' })]).problems, ['b is old\n  to do: run:\n           cp a b']);
+  t.strictSame(new Refusal([warning('b is old', { command: 'cp a b' })]).problems, [
+    'b is old\n  to do: run:\n           cp a b',
+  ]);
 });
 
 test('a command for one node fails on another, and without an answer of the cluster, and says so', async (t) => {
@@ -48,7 +51,10 @@ test('a command for one node fails on another, and without an answer of the clus
 });
 
 test('a single action has a line of its own too', async (t) => {
-  t.strictSame(remedyLines(remedy`fix it, then ${{ cleanup: 'a' }}`, 'pcs'), ['fix it, then:', '  pcs resource cleanup a']);
+  t.strictSame(remedyLines(remedy`fix it, then ${{ cleanup: 'a' }}`, 'pcs'), [
+    'fix it, then:',
+    '  pcs resource cleanup a',
+  ]);
   t.strictSame(remedyLines('', 'pcs'), []);
 });
 

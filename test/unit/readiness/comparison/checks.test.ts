@@ -1,11 +1,11 @@
 import { test } from 'tap';
 import { type CheckFacts, exitCodeOf } from '../../../../lib/check/inspect';
-import { unwrapped } from '../../printed';
 import { describeResults } from '../../../../lib/cli/check';
 import { pendingComparison } from '../../../../lib/readiness/comparison/checks';
 import { compareSection, pairOf } from '../../../../lib/readiness/comparison/pair';
 import { comparison, listing } from '../../check/reports';
 import { checked, goodFacts } from '../../check/samples';
+import { unwrapped } from '../../printed';
 
 // This node is mn2, and it is active.
 
