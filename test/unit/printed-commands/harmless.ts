@@ -23,7 +23,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/backup/restore/tables.ts': ['tabrestore …'],
     'lib/setup/steps/copy-back.ts': ['rsync … (…)'],
     'lib/setup/steps/data.ts': ['rsync … … (via …)'],
-    'docs/guide/setting-up.md': ['rsync … /install/', 'sed -i …'],
+    'docs/guide/setting-up.md': ['rsync … /install/'],
   },
   "It sets one of xCAT's attributes, to the same value each time": {
     'lib/backup/restore/boot-files.ts': ['nodeset NODES boot'],
@@ -37,7 +37,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'docs/guide/backup.md': ['nodeset NODES boot'],
     'docs/guide/compute-nodes.md': ['chdef NODE status=booted'],
     'docs/guide/large-sites.md': ['chtab node=all noderes.xcatmaster='],
-    'docs/guide/setting-up.md': ['chdef -t site master=', 'chdef -t network', 'chtab node=all', 'chdef -t policy'],
+    'docs/guide/setting-up.md': ['chdef -t site master=', 'chtab node=all', 'chdef -t policy'],
     'docs/guide/troubleshooting.md': ['chtab priority=1', 'chdef -t site'],
   },
   'xCAT generates it again from its tables, as on a single host; without xcatd, on a passive node, it fails': {
