@@ -1,6 +1,6 @@
 import { isBelow } from '../host/files/paths';
 import { errorLine } from '../host/programs/error-line';
-import { run } from '../host/programs/run';
+import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { type ServerEngine, serverPathsOf, sharedConfigurationOf } from '../xcat/database-servers';
 
@@ -26,7 +26,7 @@ const complaints: Readonly<Record<ServerEngine, readonly RegExp[]>> = {
 /** A plugin, locale, time zone or limit, which the other host may have. */
 const dependsOnHost = /open shared library|parameter "(lc_\w+|\w*timezone|max_stack_depth)"/i;
 
-/** Returns "FILE:LINE: error" if `said` blames a file that both nodes share, and nothing in it depends on this host. */
+/** Returns "FILE:LINE: error" if `said` blames a file that both nodes share, and nothing in it depends on this host. @throws Failure `storage-*`. */
 export async function sharedMistake(
   engine: ServerEngine,
   said: string,
@@ -46,9 +46,9 @@ export async function sharedMistake(
 
 /** The last line outside comments that has this word. In the name of an option, - and _ are the same. */
 async function lastLineWith(word: string, paths: readonly string[], deadline: Deadline): Promise<string | undefined> {
-  if (paths.length === 0) return undefined;
+  if (paths[0] === undefined) return undefined;
   const pattern = `^[^#;]*(?<![\\w-])(loose[-_])?${word.replace(/[\W_]/g, '.')}(?![\\w-])`;
   const options = ['--recursive', '--with-filename', '--line-number', '--ignore-case', '--perl-regexp'];
-  const { stdout } = await run('grep', [...options, '-e', pattern, '--', ...paths], { deadline, timeoutMs: 5000 });
+  const { stdout } = await sharedStorage(paths[0], deadline).run(['grep', ...options, '-e', pattern, '--', ...paths]);
   return stdout.match(/^.+?\.(conf|cnf):\d+(?=:)/gm)?.at(-1);
 }
