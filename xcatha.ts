@@ -57,13 +57,14 @@ async function main(): Promise<number> {
 
 async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']: readonly string[]): Promise<number> {
   const { instance: resource, node, interval, timeoutMs, exitReasonPrefix } = readEnvironment(action, process.env);
-  // The work after the action may use half of the time between the action's budget and Pacemaker's timeout.
+  // The work after the action may use half of the time between the action's budget and Pacemaker's timeout, if there is one.
   const budget = actionBudget(action, timeoutMs, agent.definition.actions);
-  const deadline = Deadline.in((budget + (timeoutMs ?? budget)) / 2 - performance.now());
+  const deadline = Deadline.in((budget + (timeoutMs ?? Infinity)) / 2 - performance.now());
   let reason = '';
   const shutdown = action === 'start' ? await import('./lib/host/programs/shutdown.js') : undefined;
   const code = await runAction(agent, action, {
     elapsedMs: performance.now(),
+    reportDeadline: deadline,
     load: measuredLoad,
     ...(shutdown && { awaitStart: shutdown.unlessShuttingDown }),
     env: process.env,

@@ -23,6 +23,8 @@ export interface AgentProcess {
   readonly stderr: (text: string) => void;
   /** How long the process has taken to get here, ms. Pacemaker's timeout includes that. */
   readonly elapsedMs?: number;
+  /** When reporting the result must end, so that the process exits before Pacemaker's timeout. */
+  readonly reportDeadline?: Deadline;
   /** Describes the load of the host, for the reason of a timeout. */
   readonly load?: () => string;
   /** Waits for a start, and may abort it by throwing. */
@@ -82,7 +84,7 @@ async function runClusterAction<T extends ParameterTable>(
 ): Promise<ReturnCode> {
   const environment = readEnvironment(action, around.env);
   const instance = environment.instance ?? agent.definition.name;
-  const log = openLog(`${agent.definition.name}(${instance})[${process.pid}]`, around.env);
+  const log = openLog(`${agent.definition.name}(${instance})[${process.pid}]`, around.env, around.reportDeadline);
   const table = agent.definition.parameters;
   const { usable, ignored, problems } = withoutBadReloadable(table, parameterTexts(table, around.env));
   const context: ActionContext = {

@@ -1,5 +1,5 @@
 import { appendFileSync, readlinkSync } from 'node:fs';
-import { raceTimeout } from './deadline';
+import { Deadline, raceTimeout } from './deadline';
 import { attempt } from './failure';
 import { maskKeys } from './secrets';
 
@@ -30,9 +30,9 @@ const flushLimitMs = 500;
 /**
  * Opens the log that the cluster's environment specifies: syslog with HA_LOGFACILITY (unless it is "none" or unset), the file HA_LOGFILE,
  * and stderr if that is a terminal. Debug messages need HA_debug. Nothing is opened before the first line, since a successful monitor
- * writes none.
+ * writes none. After the `deadline`, `logger` is neither started nor waited for.
  */
-export function openLog(tag: string, env: NodeJS.ProcessEnv): ActionLog {
+export function openLog(tag: string, env: NodeJS.ProcessEnv, deadline = Deadline.in(Infinity)): ActionLog {
   const debugging = Number(env.HA_debug ?? env.HA_DEBUG ?? 0) > 0;
   const syslog = facilityNumber(env.HA_LOGFACILITY || env.HA_logfacility || 'none');
   let logger: ReturnType<typeof startLogger> | undefined;
@@ -42,7 +42,7 @@ export function openLog(tag: string, env: NodeJS.ProcessEnv): ActionLog {
     if (attempt(() => readlinkSync('/proc/self/fd/2'))?.startsWith('/dev/pts/'))
       process.stderr.write(`${tag}: ${level}: ${line}\n`);
     appendToFile(env.HA_LOGFILE || env.HA_logfile, `${tag}: ${level.toUpperCase()}: ${line}`);
-    if (syslog === undefined) return;
+    if (syslog === undefined || (!logger && deadline.passed())) return;
     logger = (logger ?? startLogger(tag)).then((running) => {
       running.stdin.write(`<${syslog * 8 + priority[level]}>${line}\n`);
       return running;
@@ -56,7 +56,7 @@ export function openLog(tag: string, env: NodeJS.ProcessEnv): ActionLog {
     async flush() {
       const running = await logger;
       running?.stdin.end();
-      if (running) await raceTimeout(running.ended, flushLimitMs, undefined);
+      if (running) await raceTimeout(running.ended, deadline.limit(flushLimitMs), undefined);
     },
   };
 }

@@ -31,10 +31,11 @@ export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | 
 
 /**
  * Publishes the reason of a degraded monitor whose entry is still pending. Returns true if it did, so that the monitor may exit with 0.
- * After any failure it returns false, and the monitor must exit with 190. Never throws.
+ * After any failure it returns false, and the monitor must exit with 190. So it does after the deadline: on a starved host, even starting a
+ * program can take the rest of Pacemaker's timeout. Never throws.
  */
 export async function deferDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
-  if (!(await isPending(monitor, deadline))) return false;
+  if (deadline.passed() || !(await isPending(monitor, deadline)) || deadline.passed()) return false;
   const { resource, node, interval } = monitor;
   try {
     remember(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);
@@ -49,12 +50,13 @@ export async function deferDegraded(monitor: ClusterAction, reason: string, dead
 
 /**
  * Deletes the attribute of a monitor that is no longer degraded; after a stop (interval 0), those of all monitors of the resource. Runs no
- * program if there is no attribute. The next call retries a failed deletion. Never throws.
+ * program if there is no attribute. The next call retries a deletion that failed or had no time. Never throws.
  */
 export async function withdrawDegraded(action: ClusterAction, deadline: Deadline): Promise<void> {
   const { resource, node } = action;
   const over = publishedIntervals(resource).filter((one) => action.interval === 0 || one === action.interval);
   for (const interval of over) {
+    if (deadline.passed()) return;
     const target = { node, deadline: deadline.within(toolMs) };
     if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);

@@ -1,5 +1,8 @@
+import childProcess from 'node:child_process';
+import { syncBuiltinESMExports } from 'node:module';
 import { test } from 'tap';
 import type { ActionContext, Agent, AgentActions } from '../../../lib/ocf/agent';
+import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
 import { Failure } from '../../../lib/ocf/failure';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
@@ -317,4 +320,29 @@ test('a stop that has used up its time keeps its own reason, and is not tried ag
   };
   t.match(await act(fake({ stop }), 'stop'), { code: 1, stderr: '[unit-stop]' });
   t.equal(tries, 1);
+});
+
+test('logger is started for a reason only while there is time to report it', async (t) => {
+  const { spawn } = childProcess;
+  const loggers = t.capture(childProcess, 'spawn', () => spawn('true'));
+  syncBuiltinESMExports();
+  t.teardown(syncBuiltinESMExports);
+  const agent = fake({ monitor: async () => ({ code: ReturnCode.degraded, id: 'timeout', reason: 'late' }) });
+  const monitor = async (reportMs: number) => {
+    let stderr = '';
+    const code = await runAction(agent, 'monitor', {
+      env: { OCF_RESKEY_color: 'red', HA_LOGFACILITY: 'daemon' },
+      release: '9.8.7',
+      uid: 0,
+      reportDeadline: Deadline.in(reportMs),
+      stdout: () => undefined,
+      stderr: (text) => {
+        stderr += text;
+      },
+    });
+    return { code, stderr, loggers: loggers().length };
+  };
+  const reported = { code: 190, stderr: 'ocf-exit-reason:[timeout] late\n' };
+  t.strictSame(await monitor(0), { ...reported, loggers: 0 });
+  t.strictSame(await monitor(600_000), { ...reported, loggers: 1 });
 });

@@ -59,3 +59,22 @@ test('a monitor withdraws its own reason, a stop withdraws all, and a failed wit
   await withdrawDegraded({ ...monitor, interval: 0 }, deadline);
   t.equal(cluster.attributes.size, 0);
 });
+
+test('no program is started once the time for reporting is up, and the next monitor catches up', async (t) => {
+  const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
+  t.equal(await deferDegraded(monitor, 'reason', Deadline.in(0)), false);
+  t.strictSame(cluster.ran, []);
+  await deferDegraded(monitor, 'reason', deadline);
+  cluster.ran.length = 0;
+  await withdrawDegraded(monitor, Deadline.in(0));
+  t.strictSame(cluster.ran, []);
+  await withdrawDegraded(monitor, deadline);
+  t.equal(cluster.attributes.size, 0);
+});
+
+test('a reason is not published if asking the CIB has used up the time', async (t) => {
+  const { cluster, deferDegraded } = simulated(t);
+  const untilAsked = Object.assign(Deadline.in(600_000), { passed: () => cluster.ran.length > 0 });
+  t.equal(await deferDegraded(monitor, 'reason', untilAsked), false);
+  t.strictSame(cluster.ran, ['cibadmin']);
+});
