@@ -3,6 +3,7 @@ import { execa } from 'execa';
 import { outputFileSync, outputJsonSync } from 'fs-extra';
 import tap, { test } from 'tap';
 import type { LabNode } from '../lab';
+import { confined } from '../lab/capabilities';
 import { projectRoot } from '../lab/paths';
 import { ensurePrograms } from '../lab/prerequisites';
 import { freshSite, type } from './support/backup-steps';
@@ -32,7 +33,7 @@ async function play(hosts: readonly LabNode[], more: object = {}, ...words: stri
   };
   const playbook = ['ansible-playbook', '-i', join(home, 'hosts'), join(projectRoot(), 'docs/ansible/site.yml')];
   const enter = ['--net', `--target=${outside.initPid()}`];
-  const { exitCode, all } = await execa('nsenter', [...enter, ...playbook, ...words], {
+  const { exitCode, all } = await execa(...confined(['nsenter', ...enter, ...playbook, ...words]), {
     env,
     all: true,
     reject: false,

@@ -1,5 +1,6 @@
 import { type Test, teardown, test } from 'tap';
 import type { LabNode } from '../lab';
+import { testConfinement } from '../lab/confinement';
 import { waitUntil } from '../lab/processes';
 import { Observer } from './clients/observer';
 import { Writer } from './clients/table-writer';
@@ -58,6 +59,8 @@ test('the failed node rejoins as the passive node, and xcatd is not restarted', 
   await assertActive(t, mn1);
   t.equal(await invocation(), before);
 });
+
+testConfinement(() => site.lab);
 
 test('the address and the data were never on both nodes', async (t) => {
   await observer.end();

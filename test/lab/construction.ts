@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { letChronyStart } from './capabilities';
 import { clusterOf, startCluster } from './cluster';
 import { containerDriver } from './container';
 import { driverOf } from './drivers';
@@ -129,6 +130,7 @@ async function makeDisk(machine: Machine, layers: readonly string[], plan: Plan)
   if (plan.secondNetwork && !plan.kernel && !profileOf(plan).writeNetwork && index >= 0)
     writeNetworkUnit(upper, 'lab-second-network', cardCommands(secondNetwork.card, secondNetwork.nodeAddress(index)));
   await mountOverlay(machine.root, { name: `lab-${machine.id}`, layers, upper, work });
+  letChronyStart(machine.root);
 }
 
 /** Writes a machine's name and its initial network files. */

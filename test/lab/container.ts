@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { dirname } from 'node:path';
 import type { Driver } from './driver';
-import { type ExecOptions, type ExecResult, enterArguments, execIn } from './exec';
+import { type ExecOptions, type ExecResult, enterCommand, execIn } from './exec';
 import { findInit, hasPower, type Machine, powerOff, powerOn, waitOff } from './machine';
 import { connectCables, findPort, setPort } from './network';
 import { isAlive, waitUntil } from './processes';
@@ -40,9 +40,9 @@ export function containerDriver(machine: Machine): Driver {
     },
     exec,
     async interact(argv) {
-      const words = enterArguments(initPid(), argv, { TERM: process.env.TERM ?? 'dumb' });
+      const command = enterCommand(initPid(), argv, { TERM: process.env.TERM ?? 'dumb' });
       process.on('SIGINT', () => undefined); // Ctrl-C is for the command
-      return spawnSync('/usr/bin/nsenter', words, { stdio: 'inherit' }).status ?? 1;
+      return spawnSync(...command, { stdio: 'inherit' }).status ?? 1;
     },
     withRoot: (task) => task(machine.root),
     async setCable(cable, state) {

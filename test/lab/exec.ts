@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { confined } from './capabilities';
 import { signalQuietly } from './processes';
 
 /** How a command in a machine is run. */
@@ -34,22 +35,23 @@ export const plainEnvironment = {
 const drainMs = 250;
 
 /**
- * The argument list of nsenter for a command in a machine, in all namespaces of its init process. The environment is set by
+ * The program and arguments that run a command in a machine, in all namespaces of its init process. The environment is set by
  * env inside, because what spawns processes here may add to theirs (tap does, for each child).
  */
-export function enterArguments(
+export function enterCommand(
   init: number,
   argv: readonly string[],
   environment: Readonly<Record<string, string>> = {},
-): string[] {
+): [program: string, args: string[]] {
   const variables = Object.entries({ ...plainEnvironment, ...environment }).map(([name, value]) => `${name}=${value}`);
-  return ['-t', String(init), ...'-m -u -i -n -p -C -r -w --'.split(' '), '/usr/bin/env', '-i', ...variables, ...argv];
+  const enter = ['/usr/bin/nsenter', '-t', String(init), ...'-m -u -i -n -p -C -r -w --'.split(' ')];
+  return confined([...enter, '/usr/bin/env', '-i', ...variables, ...argv]);
 }
 
 /** Runs a command in a machine; its result tells how it ended. Throws only when it could not be started at all. */
 export function execIn(init: number, argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
   return new Promise((resolve, reject) => {
-    const child = spawn('/usr/bin/nsenter', enterArguments(init, argv, options.env), {
+    const child = spawn(...enterCommand(init, argv, options.env), {
       detached: true, // a process group of its own, so that a timeout ends all of it
     });
     child.stdout.on('data', (chunk: Buffer) => options.onOutput?.(chunk.toString('utf8')));

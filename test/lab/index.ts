@@ -14,6 +14,7 @@
  *   layers, mounts      a node's root: an overlay over that image, with the trees of xCAT and xcatha in between
  *   network             a switch (a bridge) in a network namespace per lab, so that labs have the same addresses side by side
  *   machine, machines   systemd-nspawn as a computer: power on, power off; its network namespace ends with its power
+ *   capabilities        what a container's processes may not do to the host's kernel
  *   container, guest/   the two kinds of node behind one driver: systemd-nspawn, and User-Mode Linux (`kernel`)
  *   pace                longer time limits and slower polling for guests
  *   node, exec          what a test does with a node

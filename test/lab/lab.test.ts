@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'tap';
+import { testConfinement } from './confinement';
 import { Lab, standInForNfs } from './index';
 import { testDown, testLife } from './life';
 import { findInit, powerOff, powerOn } from './machine';
@@ -62,6 +63,8 @@ test('a command in a node', async (t) => {
     'exec does not wait for a background child',
   );
 });
+
+testConfinement(() => lab);
 
 test('files: in the node, on its disk, on the shared directory', async (t) => {
   const node = lab.node('mn1');

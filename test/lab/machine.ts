@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { appendFileSync, closeSync, openSync } from 'node:fs';
+import { capabilityOptions } from './capabilities';
 import { removeGroup, startIn } from './cgroup';
 import { hostPath } from './host';
 import { withLock } from './lock';
@@ -126,7 +127,7 @@ function nspawnOptions(machine: Machine): string[] {
     // its power: no address outlives it.
     `--network-bridge=${network.bridge}`,
     ...Object.values(machine.extraCables).map(({ port, card }) => `--network-veth-extra=${port}:${card}`),
-    '--capability=all',
+    ...capabilityOptions(),
     '--resolv-conf=off',
     '--timezone=off',
     '--link-journal=no',

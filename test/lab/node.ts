@@ -1,5 +1,6 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { confined } from './capabilities';
 import type { Driver } from './driver';
 import type { ExecOptions, ExecResult } from './exec';
 import { run as runOnHost } from './host';
@@ -76,7 +77,7 @@ export function nodeOn(machine: Driver, { name, address }: { name: string; addre
   /** Runs a file command in the node's own view: links that lead out of its root must not be followed on the host. */
   async function onDisk(argv: readonly [string, ...string[]], input = ''): Promise<string> {
     if (hasPower()) return run(argv, { input });
-    return machine.withRoot((root) => runOnHost('chroot', [root, ...argv], { input }));
+    return machine.withRoot((root) => runOnHost(...confined(['chroot', root, ...argv]), { input }));
   }
 
   async function isUp(): Promise<boolean> {

@@ -9,6 +9,7 @@ const programs = {
   'systemd-nspawn': 'systemd-container',
   ip: 'iproute2',
   nsenter: 'util-linux',
+  setpriv: 'util-linux',
   mount: 'mount',
   rsync: 'rsync',
 } as const;

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import type { Lab } from '../../lab';
+import { confined } from '../../lab/capabilities';
 
 /** A query that the client process (client-main.ts) sends to the server. */
 export type Question =
@@ -78,7 +79,7 @@ export class Client {
     if (this.#process?.connected) return this.#process;
     const program = [process.execPath, join(__dirname, 'client-main.js')];
     const words = [`--target=${this.lab.outside.initPid()}`, '--net', '--pid', ...program];
-    const started = spawn('nsenter', words, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
+    const started = spawn(...confined(['nsenter', ...words]), { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
     started.on('message', ({ number, answer }: Reply) => this.#open.get(number)?.(answer));
     started.on('error', () => undefined);
     started.unref();
