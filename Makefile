@@ -193,8 +193,8 @@ test-ci: build/js/.stamp $(LAB_TREES) ## run the container tests that CI runs af
 test-all: ## run both, and every other container test; resumes at the same commit (as root)
 	ALL=1 $(MAKE) --no-print-directory test
 
-test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor (as root; FILES=)
-	node build/js/test/run.js $(if $(FILES),,kernel)
+test-kernel: build/js/.stamp trees ## run the tests on nodes with their own kernels: DRBD, NFS, power cuts, SBD, AppArmor; resumes at the same commit (as root; FILES=)
+	RESUME=$(if $(LAB_KEEP),,1) node build/js/test/run.js $(if $(FILES),,kernel)
 
 # A staged RUNTIME=node installation, for the conformance tests.
 build/node.stamp: build/node/xcatha $(DOCUMENTS) $(wildcard crm-templates/* docs/* docs/guide/* packaging/firewalld/* packaging/monitoring/* packaging/units/*) $(PAGES)

@@ -15,7 +15,7 @@ import { Progress } from './runner/progress';
 import { findFiles, isUnit, otherDistributions, selectFiles, usesGuests } from './suite';
 
 // Runs test files and adds up their results. The last line is `N passed, N failed`.
-// Usage: [ALL=1] [JOBS=N] [UNIT_USER=nobody] [FILES='NAME...'] node build/js/test/run.js [NAME...]
+// Usage: [ALL=1] [RESUME=1] [JOBS=N] [UNIT_USER=nobody] [FILES='NAME...'] node build/js/test/run.js [NAME...]
 //
 // tap's own runner is not used: it sorts the files by name, holds back each result until all earlier files have ended, and adds loaders
 // to every Node process.
@@ -41,7 +41,7 @@ async function main(names: readonly string[]): Promise<number> {
   // Making an image keeps one core busy, and the unit tests can use the other.
   const images = needsLab ? makeImages(files) : Promise.resolve();
 
-  const progress = all ? Progress.open<Result>(projectRoot(), log) : undefined;
+  const progress = all || process.env.RESUME ? Progress.open<Result>(projectRoot(), log) : undefined;
   const faultRecords = join(progress?.directory ?? scratchDirectory(), 'faults');
   const [results] = await Promise.all([runFiles(files, images, faultRecords, progress), images]);
   if (files.length > slowestShown) logSlowest(results);
