@@ -138,11 +138,17 @@ test('rollback previews and undoes a set-up that was killed after adding the add
   const asked = ['script', '--quiet', '--return', '--command', rollback.join(' '), '/dev/null'];
   t.match(await node.exec(asked, { input: 'n\n' }), { code: 2, stdout: /Roll it back\? \[y\/N\][\s\S]*not confirmed/ });
   t.equal(await wholeSnapshot(node), killed);
-  t.match(JSON.parse(await node.run([...rollback, '--dry-run', '--json'])), { changes: true, takesBack: [/./] });
-  t.match(JSON.parse(await node.run([...rollback, '--json'])), { changed: true, error: null, takenBack: [/./] });
+  const plan = JSON.parse(await node.run([...rollback, '--dry-run', '--json']));
+  t.match(plan, { changes: true, takesBack: /the virtual address/ });
+  t.match(JSON.parse(await node.run([...rollback, '--json'])), {
+    changed: true,
+    error: null,
+    takenBack: /the virtual address/,
+  });
   t.strictSame(site.holders(), [], 'the address is gone');
   t.match(await node.run([...rollback, '--dry-run']), /^nothing to do/);
-  t.match(JSON.parse(await node.run([...rollback, '--json'])), { changed: false, error: null, takenBack: [] });
+  const again = JSON.parse(await node.run([...rollback, '--json']));
+  t.strictSame([again.changed, again.error, again.takenBack], [false, null, []]);
 });
 
 test('after a power cut, xCAT starts at boot and the set-up refuses to resume with the stale copy', async (t) => {
@@ -166,12 +172,14 @@ test('after a power cut, xCAT starts at boot and the set-up refuses to resume wi
 test('--dry-run --json prints the plan and changes nothing', async (t) => {
   const before = await wholeSnapshot(node);
   const plan = JSON.parse(await node.run([...site.setupCommand, '--dry-run', '--json'])) as {
+    readonly warnings: readonly string[];
     readonly steps: readonly { readonly id: string; readonly state: string; readonly plan: readonly string[] }[];
   };
-  t.match(plan, { node: 'mn1', mode: 'create', changes: true, warnings: [], takes: { nodes: 1, rows: { mac: 1 } } });
+  t.match(plan, { node: 'mn1', mode: 'create', changes: true, takes: { nodes: 1, rows: { mac: 1 } } });
+  t.strictSame(plan.warnings, []);
   t.match(
     plan.steps.find(({ id }) => id === 'data'),
-    { state: 'todo', plan: [String] },
+    { state: 'todo', plan: /^use the xCAT data of mn1/ },
   );
   t.equal(await wholeSnapshot(node), before);
 });

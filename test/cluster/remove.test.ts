@@ -34,7 +34,8 @@ test('a removal is refused on the passive node, and a dry run changes nothing', 
   t.match(refused.stderr, /^xcatha-setup: the management node runs on mn2: begin there/);
   t.match(await mn2.run([...remove, '--dry-run']), /stop g-xcat[\s\S]*rsync \/shared\/xcat\/install/);
   const plan = JSON.parse(await mn2.run([...remove, '--dry-run', '--json'])) as Plan;
-  t.match(plan, { node: 'mn2', changes: true, takesBack: [] });
+  t.match(plan, { node: 'mn2', changes: true });
+  t.strictSame(plan.takesBack, []);
   t.strictSame(
     plan.steps.map(({ id }) => id),
     [
@@ -146,7 +147,8 @@ test('a node of a former data set cannot join the new one, and a removal restore
   t.match(refused.stderr, /this node was set up for data set .* holds data set .* xcatha-setup remove first\n$/);
   const now = await wholeSnapshot(mn2);
   const told = JSON.parse(await mn1.run([...remove, '--json'], { timeoutMs: 120_000 }));
-  t.match(told, { node: 'mn1', changed: true, error: null, takenBack: [], notTakenBack: [] });
+  t.match(told, { node: 'mn1', changed: true, error: null });
+  t.strictSame([told.takenBack, told.notTakenBack], [[], []]);
   t.strictSame(
     told.steps.map(({ id, result }: { id: string; result: string }) => `${id} ${result}`),
     [

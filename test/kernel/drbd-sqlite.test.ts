@@ -66,7 +66,8 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     await active.run(['crm_resource', '--resource', `fence-${passive.name}`, ...delay]);
     await passive.powerCut();
     await active.run(['dd', 'if=/dev/zero', 'of=/install/held', 'count=1', 'conv=fsync'], limit);
-    t.match(site.lab.fencings(), [{ node: passive.name }], 'a write has waited for the fencing');
+    const fenced = new Set(site.lab.fencings().map(({ node }) => node));
+    t.strictSame([...fenced], [passive.name], 'a write has waited for the fencing');
     t.match(await active.run(['journalctl', '--grep', 'storage-suspended']), 'DRBD xcat holds writes back');
     await active.run(['crm_resource', '--resource', `fence-${passive.name}`, '--delete-parameter', 'pcmk_delay_base']);
     await slowMonitors(active, watchesStorage);

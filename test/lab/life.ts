@@ -50,7 +50,11 @@ export function testLife(lab: () => Lab): void {
   test('a pulled cable gets exactly one node fenced, and stays disconnected', async (t) => {
     const cut = lab().node('mn2');
     await cut.cutNetwork();
-    await t.rejects(lab().outside.run(['ping', '-c', '1', '-W', '1', cut.address]), 'it cannot be reached');
+    await t.rejects(
+      lab().outside.run(['ping', '-c', '1', '-W', '1', cut.address]),
+      /exit code 1:/,
+      'it cannot be reached',
+    );
     while (lab().nodes.every((node) => node.hasPower())) await new Promise((resolve) => setTimeout(resolve, 200));
     const [dead] = lab().nodes.filter((node) => !node.hasPower());
     const [alive] = lab().nodes.filter((node) => node.hasPower());

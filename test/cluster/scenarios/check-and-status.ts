@@ -110,7 +110,8 @@ async function reportsMove(t: Test, site: Site): Promise<void> {
   const active = await site.move(passive.name);
   for (const node of site.lab.nodes) {
     const report = JSON.parse(await node.run(['xcatha-setup', 'status', '--json'])) as Record<string, unknown>;
-    t.match(report, { state: 'running', thisNode: node.name, activeNode: active.name, notes: [] });
+    t.match(report, { state: 'running', thisNode: node.name, activeNode: active.name });
+    t.strictSame(report.notes, []);
     const { why, course } = await site.lastMove(node);
     t.match(why, /^moved by an administrator/, 'the cause is known after the constraint has been cleared');
     const events = ['asked', 'stopped', 'address', 'data', 'DNS', 'database', 'xcatd'];

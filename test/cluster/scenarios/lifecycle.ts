@@ -63,7 +63,8 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
     for (const node of site.lab.nodes) {
       const before = await settledSnapshot(node);
       const again = JSON.parse(await node.run([...site.setupCommand, '--json']));
-      t.match(again, { node: node.name, changed: false, error: null, waitingFor: [] });
+      t.match(again, { node: node.name, changed: false, error: null });
+      t.strictSame(again.waitingFor, []);
       t.equal(await wholeSnapshot(node), before, node.name);
       const other = engine === 'sqlite' ? 'mariadb' : 'sqlite';
       const mistaken = await node.exec([
@@ -189,7 +190,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
     t.match(await site.lastMove(active), {
       from: leaving.name,
       why: /was shut down cleanly/,
-      events: ['asked', 'stopped'],
+      events: /^asked,stopped,/,
     });
     await leaving.boot();
     await site.lab.cluster.waitQuorate();

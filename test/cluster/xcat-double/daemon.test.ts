@@ -18,16 +18,19 @@ const children = [
 
 test('the unit has the same essential settings as the real one', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-daemon', t));
-  t.match(await show('Type', 'Restart', 'RestartUSec', 'PIDFile', 'TimeoutStartUSec', 'TimeoutStopUSec', 'KillMode'), {
-    Type: 'forking',
-    Restart: 'on-failure',
-    RestartUSec: '5s',
-    PIDFile: '/run/xcatd.pid',
-    TimeoutStartUSec: '10min',
-    TimeoutStopUSec: '30s',
-    KillMode: 'mixed',
-  });
-  t.match(await show('FragmentPath', 'UnitFileState', 'ActiveState'), {
+  t.strictSame(
+    await show('Type', 'Restart', 'RestartUSec', 'PIDFile', 'TimeoutStartUSec', 'TimeoutStopUSec', 'KillMode'),
+    {
+      Type: 'forking',
+      Restart: 'on-failure',
+      RestartUSec: '5s',
+      PIDFile: '/run/xcatd.pid',
+      TimeoutStartUSec: '10min',
+      TimeoutStopUSec: '30s',
+      KillMode: 'mixed',
+    },
+  );
+  t.strictSame(await show('FragmentPath', 'UnitFileState', 'ActiveState'), {
     FragmentPath: '/lib/systemd/system/xcatd.service',
     UnitFileState: 'enabled',
     ActiveState: 'active',

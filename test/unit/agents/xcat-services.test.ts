@@ -118,7 +118,7 @@ test('the run state keeps its keys, so that another release can stop the resourc
   await mn1.run(agent, 'start');
   const file = '/run/resource-agents/xcatha/services.json';
   const stored = JSON.parse(readFileSync(file, 'utf8'));
-  t.hasStrict(stored, { knowledge: [], unmade: [], lacking: [], settled: true });
+  t.strictSame([stored.knowledge, stored.unmade, stored.lacking, stored.settled], [[], [], [], true]);
   const knowledge = [{ path: '/etc/bind', source: '/shared/etc/bind' }];
   writeFileSync(file, JSON.stringify({ ...stored, knowledge, unmade: ['conserver'], lacking: ['a key'] }));
   t.hasStrict(running.recall('xcat-services'), {

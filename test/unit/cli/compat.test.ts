@@ -247,9 +247,10 @@ test('the JSON plan keeps the former steps hostname and xcat as aliases', async 
     steps.filter(({ replacedBy }) => replacedBy),
     [
       { id: 'hostname', title: /host name/, state: 'todo', plan: ['start xcat-vip'], replacedBy: ['vip'] },
-      { id: 'xcat', title: /xcatd/, state: 'unneeded', detail: 'no links', plan: [], replacedBy: ['links'] },
+      { id: 'xcat', title: /xcatd/, state: 'unneeded', detail: 'no links', replacedBy: ['links'] },
     ],
   );
+  t.strictSame(steps.find(({ id }) => id === 'xcat')?.plan, []);
   t.equal(steps.length, plan.length + 2);
 });
 

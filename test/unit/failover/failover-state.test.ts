@@ -201,12 +201,15 @@ test('another move conflicts only if it opposes the requested direction', async 
 test('a move constraint is left over if it has expired or if a killed command on this node created it', async (t) => {
   process.env.HA_RSCTMP = t.testdir({});
   const ran = await situation({ constraints: withEnd('ban', 'mn2', '2026-11-25 11:59:59Z') });
-  t.match(ran, { others: [], leftovers: [{ id: 'cli-ban-g-xcat-on-mn2' }] });
+  t.strictSame(ran.others, []);
+  t.match(ran.leftovers, [{ id: 'cli-ban-g-xcat-on-mn2' }]);
   t.same(targets(ran, 'deactivate'), ['mn2'], 'an expired ban excludes no node');
   const killed = withEnd('ban', 'mn1', '2026-11-25 12:50:00Z');
   t.equal((await situation({ constraints: killed })).others.length, 1, 'not created by this node');
   noteConstraint({ resource: 'g-xcat', way: 'from', node: 'mn1' }, now - 600);
-  t.match(await situation({ constraints: killed }), { others: [], leftovers: [{ node: 'mn1' }] });
+  const noted = await situation({ constraints: killed });
+  t.strictSame(noted.others, []);
+  t.match(noted.leftovers, [{ node: 'mn1' }]);
   const later = withEnd('ban', 'mn1', '2026-11-25 13:00:00Z');
   t.equal((await situation({ constraints: later })).others.length, 1, 'created later by another command');
   const stays = location('cli-ban-g-xcat-on-mn1', 'mn1', '-INFINITY');

@@ -87,7 +87,8 @@ test('a failed step and all earlier steps are undone in reverse order from their
     (error: unknown) => error,
   );
   t.type(failure, SetupFailure);
-  t.match(failure, { message: 'failed at data is so: disk full', leftovers: [] });
+  t.match(failure, { message: 'failed at data is so: disk full' });
+  t.strictSame(failure.leftovers, []);
   t.same(events, [
     'run vip',
     'run attributes',

@@ -44,10 +44,10 @@ test('a new Kea configuration has the subnet with its pool and servers, and no r
         subnet: '10.88.0.0/24',
         'next-server': '10.88.0.1',
         pools: [{ pool: '10.88.0.150 - 10.88.0.170' }],
-        reservations: [],
       },
     ],
   });
+  t.strictSame(empty.Dhcp4.subnet4[0]?.reservations, []);
   const options = (empty.Dhcp4.subnet4[0]?.['option-data'] ?? []) as { name: string; data: string }[];
   t.match(Object.fromEntries(options.map(({ name, data }) => [name, data])), {
     routers: '10.88.0.254',

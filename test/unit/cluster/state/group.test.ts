@@ -90,7 +90,7 @@ test('xcat-network is listed among the members in start order', async (t) => {
 
 test('a cluster without the group has no active node, and output that is not XML is an error', async (t) => {
   const none = await parseSituation('<pacemaker-result><nodes/><resources/></pacemaker-result>');
-  t.match(none, { nodes: [], resources: [], activeNode: undefined });
+  t.strictSame([none.nodes, none.resources, none.activeNode], [[], [], undefined]);
   t.equal(await failureOf(() => parseSituation('Connection refused')), 'unreadable-xml');
   t.equal(await failureOf(() => parseSituation('')), 'unreadable-xml');
 });

@@ -7,7 +7,8 @@ import { cib, failureOf } from '../sources';
 
 test('a degraded member is parsed from crm_mon of Pacemaker 2.1.5', async (t) => {
   const situation = await parseSituation(recorded('crm_mon-degraded.xml'));
-  t.match(situation, { mayAct: true, release: '2.1.5', maintenanceMode: false, activeNode: 'mn2', fencing: [] });
+  t.match(situation, { mayAct: true, release: '2.1.5', maintenanceMode: false, activeNode: 'mn2' });
+  t.strictSame(situation.fencing, []);
   t.same(situation.failures, [
     {
       resource: 'xcat-services',
