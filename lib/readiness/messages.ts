@@ -11,6 +11,7 @@ import {
   oneOf,
   optional,
   type Shape,
+  type TypeOf,
   word,
 } from '../host/files/shape';
 import { stopExpectingProbes } from '../host/network/firewall-probe';
@@ -32,30 +33,6 @@ export interface ServicePort extends Port {
   readonly service: string;
 }
 
-/** The result of a passive node's test. */
-export interface Verdict {
-  /** The node's boot id and its uptime in seconds, by which it recognises its own verdict and knows when the next is due. */
-  readonly boot: string;
-  readonly uptime: number;
-  /** When it was made, in seconds since 1970: by the node's own clock, and by the active node's if that has answered. */
-  readonly at: number;
-  readonly activeAt?: number | undefined;
-  /** The uptime at the first of the consecutive tests that the active node has left unanswered. */
-  readonly unansweredSince?: number | undefined;
-  /** False while the comparison of the hosts waits for a report. Releases up to 0.4.0, which compared little, leave it out. */
-  readonly isCompared?: boolean | undefined;
-  /** The uptime at the first of the consecutive tests in which it was false. */
-  readonly uncomparedSince?: number | undefined;
-  /** The ids of the test demands that this verdict answers. */
-  readonly demands: readonly string[];
-  readonly reasons: readonly Finding[];
-  readonly remarks: readonly string[];
-  /** The ports that the firewall blocked when it could last be tested. */
-  readonly blocked: readonly ServicePort[];
-  /** The web server's ports that the firewalls of both nodes block, which is no fault. */
-  readonly closedPorts?: readonly number[] | undefined;
-}
-
 export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
 
 const findingShape: Shape<Finding> = fields<Finding>({
@@ -68,20 +45,31 @@ const findingShape: Shape<Finding> = fields<Finding>({
   parts: optional(listOf((part) => findingShape(part))),
 });
 
-const verdictShape = fields<Verdict>({
+const verdictShape = fields({
+  /** The node's boot id and its uptime in seconds, by which it recognises its own verdict and knows when the next is due. */
   boot: line,
   uptime: number,
+  /** When it was made, in seconds since 1970: by the node's own clock, and by the active node's if that has answered. */
   at: number,
   activeAt: optional(number),
+  /** The uptime at the first of the consecutive tests that the active node has left unanswered. */
   unansweredSince: optional(number),
+  /** False while the comparison of the hosts waits for a report. Releases up to 0.4.0, which compared little, leave it out. */
   isCompared: optional(flag),
+  /** The uptime at the first of the consecutive tests in which it was false. */
   uncomparedSince: optional(number),
+  /** The ids of the test demands that this verdict answers. */
   demands: listOf(line),
   reasons: listOf(findingShape),
   remarks: listOf(anyText),
+  /** The ports that the firewall blocked when it could last be tested. */
   blocked: listOf(fields({ ...portFields, service: word })),
+  /** The web server's ports that the firewalls of both nodes block, which is no fault. */
   closedPorts: optional(listOf(number)),
 });
+
+/** The result of a passive node's test. */
+export interface Verdict extends TypeOf<typeof verdictShape> {}
 
 /** Whether a test has found no fault, but has to be repeated before the node counts as ready. */
 export function isIncomplete({ reasons, isCompared }: Pick<Verdict, 'reasons' | 'isCompared'>): boolean {

@@ -1,7 +1,7 @@
 import { databaseFor, serverKinds } from '../database/engines';
 import { hasClusters } from '../database/postgresql/server';
 import { type Accounts, localAccounts } from '../host/accounts';
-import { fields, line, listOf, matching, number, optional, word } from '../host/files/shape';
+import { fields, line, listOf, matching, number, optional, type TypeOf, word } from '../host/files/shape';
 import { sortedUnique } from '../host/lists';
 import { heldAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
@@ -27,77 +27,55 @@ import { parseConnection, readCfgloc } from '../xcat/cfgloc';
 import { readTable, type SiteTable } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
-import type { OwnAddress } from '../xcat/records/node-record';
-import type { FileOwners, NamedInterfaces } from '../xcat/records/origin';
+import type { NamedInterfaces } from '../xcat/records/origin';
 import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/shapes';
 import { cached, recallState, saveState } from './cache';
-import { activeGateways, type Gateway, gatewayAddresses, gatewaysShape } from './gateway';
+import { activeGateways, gatewayAddresses, gatewaysShape } from './gateway';
 import { portFields, readDemands, type ServicePort } from './messages';
 import { type WebNeeds, webNeeds, webShape } from './web-server';
 
-/** A service or database server, as it runs on the active node. */
-export interface NeededService {
-  readonly name: string;
-  readonly units: readonly string[];
-  readonly sockets: readonly (Port & { readonly address: string })[];
+const serviceShape = fields({
+  name: word,
+  units: listOf(word),
+  sockets: listOf(fields({ ...portFields, address: line })),
   /** The executables of the processes that hold these sockets, and the local accounts that they run as. */
-  readonly programs: readonly string[];
-  readonly users: readonly string[];
-  readonly groups: readonly string[];
-}
+  programs: listOf(matching(/^\/[^\p{Cc}]+$/u)),
+  users: listOf(line),
+  groups: listOf(line),
+});
+
+/** A service or database server, as it runs on the active node. */
+export interface NeededService extends TypeOf<typeof serviceShape> {}
+
+/** Validated strictly, because the passive node passes these names to perl, ldd, systemctl and the C library as root. */
+const needsShape = fields({
+  services: listOf(serviceShape),
+  /** The database server, if no service node needs to reach it. */
+  localService: optional(word),
+  versions: fields<Versions>(versionsFields),
+  /** The active node's own addresses. */
+  addresses: listOf(addressShape),
+  modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
+  locales: optional(listOf(word)),
+  interfaces: optional(interfacesShape),
+  /** The owners of shared files, and the active node's names for them. */
+  owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
+  /** These three are also missing if the active node runs an earlier release. */
+  web: optional(webShape),
+  gateways: optional(gatewaysShape),
+  /** What the configurations of services name outside the shared data. */
+  paths: optional(listOf(fields({ unit: word, path: line }))),
+  /** For a drill, which may run on a passive node. */
+  serviceNodes: optional(listOf(fields({ name: line, ip: optional(matching(/^[\d.]+$/)) }))),
+  /** The seconds by which the times that xCAT records are ahead of UTC. */
+  utcOffset: optional(number),
+});
 
 /**
  * What the management node needs of a host, as the active node finds it. A passive node can read neither xCAT's tables nor, with DRBD, the
  * shared directory. A part that the active node could not find out is undefined.
  */
-export interface Needs {
-  readonly services: readonly NeededService[];
-  /** The database server, if no service node needs to reach it. */
-  readonly localService?: string | undefined;
-  readonly versions: Versions;
-  /** The active node's own addresses. */
-  readonly addresses: readonly OwnAddress[];
-  readonly modules?: readonly string[] | undefined;
-  readonly locales?: readonly string[] | undefined;
-  readonly interfaces?: NamedInterfaces | undefined;
-  /** The owners of shared files, and the active node's names for them. */
-  readonly owners?: (FileOwners & { readonly accounts: Accounts }) | undefined;
-  /** These three are also missing if the active node runs an earlier release. */
-  readonly web?: WebNeeds | undefined;
-  readonly gateways?: readonly Gateway[] | undefined;
-  /** What the configurations of services name outside the shared data. */
-  readonly paths?: readonly { readonly unit: string; readonly path: string }[] | undefined;
-  /** For a drill, which may run on a passive node. */
-  readonly serviceNodes?: readonly ServiceNode[] | undefined;
-  /** The seconds by which the times that xCAT records are ahead of UTC. */
-  readonly utcOffset?: number | undefined;
-}
-
-/** Validated strictly, because the passive node passes these names to perl, ldd, systemctl and the C library as root. */
-const needsShape = fields<Needs>({
-  services: listOf(
-    fields({
-      name: word,
-      units: listOf(word),
-      sockets: listOf(fields({ ...portFields, address: line })),
-      programs: listOf(matching(/^\/[^\p{Cc}]+$/u)),
-      users: listOf(line),
-      groups: listOf(line),
-    }),
-  ),
-  localService: optional(word),
-  versions: fields<Versions>(versionsFields),
-  addresses: listOf(addressShape),
-  modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
-  locales: optional(listOf(word)),
-  interfaces: optional(interfacesShape),
-  owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
-  web: optional(webShape),
-  gateways: optional(gatewaysShape),
-  paths: optional(listOf(fields({ unit: word, path: line }))),
-  serviceNodes: optional(listOf(fields({ name: line, ip: optional(matching(/^[\d.]+$/)) }))),
-  utcOffset: optional(number),
-});
+export interface Needs extends TypeOf<typeof needsShape> {}
 
 export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
   const needs = (await readRecords(nodeAttributes.testNeeds, needsShape, deadline)).get(node);

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { type Finding, listText, problem, sampleText } from '../findings/finding';
 import { namesIn } from '../host/files/local-file';
 import { isBelow, linkTarget } from '../host/files/paths';
-import { anyText, fields, line, listOf, matching, number, optional } from '../host/files/shape';
+import { anyText, fields, line, listOf, matching, number, optional, type TypeOf } from '../host/files/shape';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/name-service';
 import { familyOf, sameIp } from '../host/network/ip-address';
@@ -20,27 +20,22 @@ import { enabledRows, readSeveralTables } from '../xcat/references/rows';
 // The web server's configuration stays on each host, and its server does not run on a passive node. So both nodes work out from Apache's
 // own listing where it would find the URLs that compute nodes are given. Equal configurations therefore never differ.
 
-interface WebPort {
-  readonly port: number;
+const webPortFields = {
+  port: number,
   /** The virtual addresses at which a passive node must be configured to listen. */
-  readonly addresses: readonly string[];
-}
+  addresses: listOf(line),
+};
 
-/** What the active node's web server provides. */
-export interface WebNeeds extends WebPort {
-  /** Its ports besides site.httpport, such as 443 for xCAT's REST API. Earlier releases do not report them. */
-  readonly otherPorts?: readonly WebPort[] | undefined;
-  /** `place` is the file, directory or other server that provides the path; undefined if that is unknown. */
-  readonly urls: readonly { readonly path: string; readonly place?: string | undefined }[];
-}
-
-const webPortFields = { port: number, addresses: listOf(line) };
-
-export const webShape = fields<WebNeeds>({
+export const webShape = fields({
   ...webPortFields,
+  /** Its ports besides site.httpport, such as 443 for xCAT's REST API. Earlier releases do not report them. */
   otherPorts: optional(listOf(fields(webPortFields))),
+  /** `place` is the file, directory or other server that provides the path; undefined if that is unknown. */
   urls: listOf(fields({ path: matching(/^\/\P{Cc}*$/u), place: optional(anyText) })),
 });
+
+/** What the active node's web server provides. */
+export interface WebNeeds extends TypeOf<typeof webShape> {}
 
 const mostUrls = 200;
 const mostLinks = 40;
@@ -66,7 +61,7 @@ export async function webNeeds(
   const urls = [...byMapping.values()].slice(0, mostUrls);
   // A passive node does not see the part of the configuration that moves with the management node.
   const isComparable = !configuration.files.some((file) => server.isShared(server.followLinks(file)));
-  const needed = (one: number): WebPort => ({ port: one, addresses: isComparable ? server.addressesAt(one) : [] });
+  const needed = (one: number) => ({ port: one, addresses: isComparable ? server.addressesAt(one) : [] });
   return {
     ...needed(port),
     otherPorts: server.otherPorts().map(needed),

@@ -6,6 +6,9 @@ import { absolutePathProblem } from './paths';
 /** Returns the place of the first invalid value, such as `.peer.ip`, or '' for the value itself; undefined if all is valid. */
 export type Shape<T> = ((value: unknown) => string | undefined) & { readonly type?: T };
 
+/** The type of the values that have a shape, so that the fields of a message are declared once. */
+export type TypeOf<S extends Shape<unknown>> = Exclude<S['type'], undefined>;
+
 export function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
   return shape(value) === undefined;
 }
@@ -49,7 +52,7 @@ export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
   return (value) => (value === undefined ? undefined : shape(value));
 }
 
-export function listOf<T>(shape: Shape<T>): Shape<T[]> {
+export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
   return (value) => (Array.isArray(value) ? firstInvalid(value.map((item, at) => [`[${at}]`, shape(item)])) : '');
 }
 
@@ -58,13 +61,15 @@ export function mapOf<T>(shape: Shape<T>): Shape<Record<string, T>> {
   return (value) => (isObject(value) ? firstInvalid(Object.values(value).map((item) => ['.*', shape(item)])) : '');
 }
 
-/** An object with these fields. The compiler asks for all fields of T, also the optional ones. */
-export function fields<T>(shapes: { readonly [K in keyof Required<T>]: Shape<T[K] | Absent<T, K>> }): Shape<T> {
+/** An object with these fields. If T is given, the compiler asks for all of its fields, also the optional ones. */
+export function fields<T>(shapes: { readonly [K in keyof Required<T>]: Shape<T[K] | Absent<T, K>> }): Shape<Fields<T>> {
   const named = Object.entries<Shape<unknown>>(shapes);
   return (value) =>
     isObject(value) ? firstInvalid(named.map(([name, shape]) => [`.${name}`, shape(value[name])])) : '';
 }
 
+/** A field that may be undefined may also be left out. */
+type Fields<T> = Readonly<Partial<T> & { [K in keyof T as undefined extends T[K] ? never : K]: T[K] }>;
 type Absent<T, K extends keyof T> = Record<never, never> extends Pick<T, K> ? undefined : never;
 
 function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -1,15 +1,16 @@
 import { guarded, type Remedy, remedy } from '../../findings/remedy';
+import type { Accounts } from '../../host/accounts';
 import { pruning } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { pseudoPathsIn } from '../../host/storage/submounts';
 import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
-import type { NodeRecord, OwnAddress } from '../../xcat/records/node-record';
+import type { OwnAddress } from '../../xcat/records/node-record';
 import type { FileOwners, NamedInterfaces } from '../../xcat/records/origin';
-import { hostNaming } from '../../xcat/references/host-naming';
+import { type Host, hostNaming } from '../../xcat/references/host-naming';
 
-type AccountsOfNode = Required<Pick<NodeRecord, 'node' | 'accounts'>>;
+type AccountsOfNode = { readonly node: string; readonly accounts: Accounts };
 
 /** A difference between the nodes that matters for the shared data, with the commands that fix it. */
 export interface Difference {
@@ -101,8 +102,6 @@ function freeId(like: number, taken: ReadonlySet<number>): number {
   return number;
 }
 
-type AddressesOfNode = Required<Pick<NodeRecord, 'node' | 'addresses'>>;
-
 export function namedInterfaces(site: readonly Row[], networks: readonly Row[]): NamedInterfaces {
   const local = networks.flatMap(({ mgtifname = '' }) => (mgtifname === '' || isRemote(mgtifname) ? [] : [mgtifname]));
   const said = (name: string) => site.find(({ key }) => key === name)?.value;
@@ -122,12 +121,12 @@ function isRemote(name: string): boolean {
  */
 export function interfaceDifferences(
   { dhcp, dns = '', networks }: NamedInterfaces,
-  nodes: readonly AddressesOfNode[],
+  nodes: readonly Host[],
   hostname: string | undefined,
   ip = '',
 ): Difference[] {
   const { isVirtual, isHost } = hostNaming({}, [{ ip, hostname }], new Map());
-  const isFor = ({ whose }: InterfaceEntry, host: AddressesOfNode) =>
+  const isFor = ({ whose }: InterfaceEntry, host: Host) =>
     whose === undefined || isVirtual(whose) || isHost(host, whose);
   const ofNetworks = [{ whose: undefined, names: networks }];
   const differences = [
@@ -144,10 +143,10 @@ function missingInterfaces(
   where: string,
   attribute: string,
   parts: readonly InterfaceEntry[],
-  nodes: readonly AddressesOfNode[],
-  isFor: (part: InterfaceEntry, host: AddressesOfNode) => boolean,
+  nodes: readonly Host[],
+  isFor: (part: InterfaceEntry, host: Host) => boolean,
 ): Difference | undefined {
-  const namesFor = (host: AddressesOfNode) => {
+  const namesFor = (host: Host) => {
     const own = parts.filter((part) => isFor(part, host));
     // makedns takes only the first.
     return (attribute === 'dnsinterfaces' ? own.slice(0, 1) : own).flatMap(({ names }) => names);
@@ -180,7 +179,7 @@ function hasInterface(addresses: readonly OwnAddress[], name: string): boolean {
 }
 
 /** Returns this node's interface in the same network as the interface `name` of another node. */
-function counterpart(name: string, own: readonly OwnAddress[], nodes: readonly AddressesOfNode[]): string {
+function counterpart(name: string, own: readonly OwnAddress[], nodes: readonly Host[]): string {
   const theirs = nodes.flatMap(({ addresses }) => addresses.filter(({ nic }) => nic === nicOf(name)));
   const found = own.find(({ ip, prefix }) => theirs.some((other) => sameNetwork(other.ip, ip, prefix)));
   return `${found?.nic ?? 'INTERFACE'}${name.slice(nicOf(name).length)}`;

@@ -41,7 +41,7 @@ export async function storageFacts(directory: string, deadline: Deadline) {
 }
 
 /** The records of all nodes that have ever joined, including those since removed from the cluster. @throws Failure `storage-*`. */
-async function nodeRecords(directory: string, deadline: Deadline): Promise<NodeRecord[]> {
+async function nodeRecords(directory: string, deadline: Deadline): Promise<readonly NodeRecord[]> {
   const place = join(recordsDirectory(directory), 'nodes');
   const listing = await sharedStorage(directory, deadline).run(['/bin/ls', '-1', '--', place]);
   const names = listing.stdout.split('\n').flatMap((file) => /^([^.].*)\.json$/.exec(file)?.[1] ?? []);

@@ -7,89 +7,38 @@ import {
   line,
   listOf,
   mapOf,
-  matching,
   number,
   oneOf,
   optional,
-  plainPath,
   type Shape,
+  type TypeOf,
 } from '../../host/files/shape';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
 import type { HostKeys } from '../../services/ssh';
 import type { OwnerRecord } from '../../shared-data/owner-record';
 import type { SiteTable } from '../../xcat/client';
-import { type DatabaseEngine, databaseEngines } from '../../xcat/layout';
-import type { Manifest } from '../../xcat/records/manifest';
-import type { NodeRecord } from '../../xcat/records/node-record';
-import type { Origin } from '../../xcat/records/origin';
-import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../../xcat/records/shapes';
+import { databaseEngines } from '../../xcat/layout';
+import { manifestShape, nodeRecordShape, originShape } from '../../xcat/records/shapes';
 
 // The two nodes may run different releases: add requests and fields, but change none.
 
-/** The shared directory as the active node describes it to a node that cannot mount it. */
-export interface RelayedView {
-  readonly storage: StorageFacts;
-  /** Whether each shared path is a file or a directory, keyed by its location in the shared directory. */
-  readonly kinds: Readonly<Record<string, string | undefined>>;
-  readonly site: SiteTable;
-  readonly hostKeys: HostKeys | undefined;
-  /** The text of the active node's DRBD resource file. */
-  readonly drbdFile: string | undefined;
-}
-
 /** What a set-up can ask of the active node, and the details of each request. */
-export interface RelayRequests {
-  look: Record<string, never>;
-  /** Write the asking node's record, or remove it. */
-  record: { readonly record: NodeRecord | undefined };
-  /** Remove the records of nodes that have left the cluster. */
-  forget: { readonly nodes: readonly string[] };
-  /** Grant all cluster nodes access to the database, and trust them in xCAT's policy table. */
-  admit: { readonly database: DatabaseEngine; readonly ip: string };
-  /** Enter the interface names of the nodes' records in xCAT's tables. */
-  interfaces: Record<string, never>;
-  /** Make DRBD replicate to another peer. */
-  replicate: { readonly survivor: string; readonly peer: { readonly node: string; readonly ip: string } };
-}
-
-const database = oneOf(databaseEngines);
-const dataSet = matching(/^[\w-]+$/);
-
-const recordShape = fields<NodeRecord>({
-  ...versionsFields,
-  node: hostName,
-  set: dataSet,
-  directory: plainPath,
-  ip: address,
-  prefix: number,
-  nic: line,
-  hostname: hostName,
-  former: optional(fields({ ip: address, hostname: hostName })),
-  extraVips: optional(
-    listOf(fields({ ip: address, prefix: optional(number), nic: optional(line), hostname: optional(hostName) })),
-  ),
-  database,
-  attach: oneOf(['symlink', 'bind']),
-  after: optional(line),
-  filesystem: optional(fields({ device: line, type: line, options: optional(line) })),
-  nodes: optional(listOf(hostName)),
-  prefer: optional(hostName),
-  ping: optional(listOf(line)),
-  tuneCluster: optional(flag),
-  units: optional(listOf(fields({ name: line, critical: flag }))),
-  accounts: optional(accountsShape),
-  addresses: optional(listOf(addressShape)),
-  joined: optional(number),
-});
-
-export const requestShapes: { readonly [Name in keyof RelayRequests]: Shape<RelayRequests[Name]> } = {
+const requests = {
   look: fields({}),
-  record: fields({ record: optional(recordShape) }),
+  /** Write the asking node's record, or remove it. */
+  record: fields({ record: optional(nodeRecordShape) }),
+  /** Remove the records of nodes that have left the cluster. */
   forget: fields({ nodes: listOf(hostName) }),
-  admit: fields({ database, ip: address }),
+  /** Grant all cluster nodes access to the database, and trust them in xCAT's policy table. */
+  admit: fields({ database: oneOf(databaseEngines), ip: address }),
+  /** Enter the interface names of the nodes' records in xCAT's tables. */
   interfaces: fields({}),
+  /** Make DRBD replicate to another peer. */
   replicate: fields({ survivor: hostName, peer: fields({ node: hostName, ip: address }) }),
 };
+
+export type RelayRequests = { [Name in keyof typeof requests]: TypeOf<(typeof requests)[Name]> };
+export const requestShapes: { readonly [Name in keyof RelayRequests]: Shape<RelayRequests[Name]> } = requests;
 
 const storageShape = fields<StorageFacts>({
   kind: oneOf(['directory', 'other', 'absent']),
@@ -100,25 +49,9 @@ const storageShape = fields<StorageFacts>({
   ownFileSystem: optional(line),
   freeBytes: number,
   freeInodes: optional(number),
-  manifest: optional(
-    fields<Manifest>({
-      layout: oneOf([1]),
-      set: dataSet,
-      database,
-      xcatVersion: line,
-      paths: listOf(plainPath),
-      unfinishedOn: optional(hostName),
-    }),
-  ),
+  manifest: optional(manifestShape),
   unfinishedOn: optional(hostName),
-  origin: optional(
-    fields<Origin>({
-      node: hostName,
-      nodes: optional(number),
-      owners: fields(ownersFields),
-      interfaces: interfacesShape,
-    }),
-  ),
+  origin: optional(originShape),
   owner: optional(
     fields<OwnerRecord>({
       node: hostName,
@@ -130,16 +63,17 @@ const storageShape = fields<StorageFacts>({
       bySetup: optional(oneOf([true])),
     }),
   ),
-  records: listOf(recordShape),
-});
+  records: listOf(nodeRecordShape),
+}) as Shape<StorageFacts>;
 
 /**
  * The answer to `look`, the only request that returns a value. The keys and the resource file are whole files, so their content is not
  * validated.
  */
-export const viewShape = fields<RelayedView>({
+export const viewShape = fields({
   storage: storageShape,
-  kinds: mapOf(line),
+  /** Whether each shared path is a file or a directory, keyed by its location in the shared directory. */
+  kinds: mapOf<string | undefined>(line),
   site: fields<SiteTable>({
     master: line,
     domain: optional(line),
@@ -158,6 +92,10 @@ export const viewShape = fields<RelayedView>({
     tftpFlags: optional(line),
     recordsNoStatus: optional(flag),
   }),
-  hostKeys: optional(fields({ keys: listOf(anyText), certificates: listOf(anyText) })),
+  hostKeys: optional(fields<HostKeys>({ keys: listOf(anyText), certificates: listOf(anyText) })),
+  /** The text of the active node's DRBD resource file. */
   drbdFile: optional(anyText),
 });
+
+/** The shared directory as the active node describes it to a node that cannot mount it. */
+export interface RelayedView extends TypeOf<typeof viewShape> {}

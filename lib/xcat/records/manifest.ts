@@ -1,21 +1,11 @@
+import type { TypeOf } from '../../host/files/shape';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import type { DatabaseEngine } from '../layout';
 import { type JsonRecord, jsonRecord } from './json-record';
+import type { manifestShape } from './shapes';
 
 /** What a shared directory holds: written by xcatha-setup, compared by every start. */
-export interface Manifest {
-  /** Version of this layout; another one is refused. */
-  readonly layout: 1;
-  /** Identifies this set of data among all shared directories. */
-  readonly set: string;
-  readonly database: DatabaseEngine;
-  readonly xcatVersion: string;
-  /** The paths whose data is here. */
-  readonly paths: readonly string[];
-  /** The node whose set-up has not finished it yet. */
-  readonly unfinishedOn?: string;
-}
+export interface Manifest extends TypeOf<typeof manifestShape> {}
 
 /** The manifest, also that of an unfinished data set. Reading a damaged one throws Failure `bad-manifest`. */
 export function manifestFile(directory: string): JsonRecord<Manifest> {
