@@ -1,7 +1,7 @@
 import { test } from 'tap';
+import { bootServers } from '../../../../lib/inspection/facts/dead-addresses';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
-import { bootServers } from '../../../../lib/xcat/references/own-servers';
 
 const hosts = '10.0.0.50 old\n10.0.0.21 sn1\n10.0.0.22 sn1-eth1\n';
 const held = [{ ip: '10.0.0.1', prefix: 24 }];
