@@ -1,15 +1,17 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../host/files/archive';
 import { jsonValue, withFields } from '../host/files/json';
 import { filesIn } from '../host/files/local-file';
 import { textLines } from '../host/files/text-file';
+import { bytesText } from '../host/storage/directory';
 import type { Versions } from '../inspection/facts/versions';
 import type { OptionTexts } from '../options';
 import type { MissingFile } from '../xcat/files/missing';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { NodeRecord } from '../xcat/records/node-record';
+import { groupedBy } from '../xcat/references/change';
 
 // What a backup looks like on disk. docs/guide/backup.md describes it for administrators.
 
@@ -132,4 +134,25 @@ function partPath(directory: string, name: string): string {
 
 function readPart(directory: string, name: string): string {
   return readFileSync(partPath(directory, name), 'utf8');
+}
+
+/** Returns `PATH: REASON, SIZE` for each item that was left out. The files of an image are grouped under their directory. */
+export function leftOutTexts(leftOut: readonly LeftOut[]): string[] {
+  const groups = groupedBy(
+    leftOut,
+    ({ path, reason }) => `${reason.startsWith('image ') ? dirname(path) : path}: ${reason}`,
+  );
+  return [...groups].map(([text, group]) =>
+    group.some(({ bytes }) => bytes === undefined) ? text : `${text}, ${bytesText(totalBytes(group))}`,
+  );
+}
+
+/** Returns the lines that `backup` prints about what it left out. */
+export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
+  const lines = leftOutTexts(leftOut).map((text) => `left out: ${text}`);
+  return lines.length > 1 ? [...lines, `left out: ${bytesText(totalBytes(leftOut))} in total`] : lines;
+}
+
+function totalBytes(leftOut: readonly LeftOut[]): number {
+  return leftOut.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
 }

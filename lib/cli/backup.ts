@@ -2,7 +2,7 @@ import { fstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { backUp } from '../backup/backup';
-import { leftOutLines } from '../backup/left-out';
+import { leftOutLines } from '../backup/format';
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
 import { type OptionTexts, optionTable } from '../options';

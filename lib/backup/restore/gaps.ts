@@ -7,7 +7,7 @@ import { needsActivation, type SetupContext, type Step, StepPlan } from '../../r
 import { readTable } from '../../xcat/client';
 import { type MissingFile, missingAdvice, missingFiles, missingLines, neededFiles } from '../../xcat/files/missing';
 import { readFileTables } from '../../xcat/files/table-files';
-import { leftOutTexts } from '../left-out';
+import { leftOutTexts } from '../format';
 import { restoreOf } from './files';
 import { type Restore, restoredPaths } from './source';
 import { dumpReader } from './tables';

@@ -18,9 +18,8 @@ import { parseTable, xcat } from '../../xcat/client';
 import { type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 import type { TableReader } from '../../xcat/references/corrections';
 import { logTables, tableNames } from '../../xcat/tables';
-import { CsvScan } from './csv-scan';
 import { restoreOf } from './files';
-import { dumpedTables, vitalTables } from './source';
+import { CsvScan, dumpedTables, vitalTables } from './source';
 
 const lookMs = 60_000;
 const serverMs = 1_800_000;

@@ -3,7 +3,7 @@ import { existsSync, linkSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { renewBootFiles } from '../../../../lib/backup/restore/boot-files';
-import { CsvScan } from '../../../../lib/backup/restore/csv-scan';
+import { CsvScan } from '../../../../lib/backup/restore/source';
 import { pack } from '../../../../lib/host/files/archive';
 import { findPaths } from '../../../../lib/host/files/find';
 import { writeFiles } from '../lived-in-files';
