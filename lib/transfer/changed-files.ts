@@ -9,7 +9,8 @@ import { Failure } from '../ocf/failure';
 // beside it, with the inode number and status change time of every original file. The listing is always older than the copy's files.
 // All of this works on files, so that memory use does not grow with their number.
 
-const limitMs = 24 * 3600 * 1000;
+/** Long enough to visit every file. */
+export const walkMs = 24 * 3600 * 1000;
 /** A file that has changed this recently may change again without getting a new time. */
 const recentSeconds = 2;
 
@@ -32,7 +33,7 @@ export function hasListing(copy: string): boolean {
 export async function listChanges(original: string, copy: string, isLast: boolean, stop: AbortSignal): Promise<string> {
   const { found, sorted, changed, names } = workFiles(copy);
   removeWorkFiles(copy);
-  const into = (outputFile: string) => ({ outputFile, stop, timeoutMs: limitMs });
+  const into = (outputFile: string) => ({ outputFile, stop, timeoutMs: walkMs });
   const search = await run('find', findArguments(original), into(found));
   if (search.code !== 0 && (isLast || search.code !== 1)) throw new Failure('command-failed', failureText(search));
   await runOk('sort', ['-z', '--buffer-size=16M', `--temporary-directory=${dirname(copy)}`, found], into(sorted));

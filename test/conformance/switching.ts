@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { finishCopy } from '../../lib/transfer/copy';
 import { isUpdatedInPlace, untouchedMountWarnings, updateInPlace } from '../../lib/transfer/local-copy';
-import { localSpaceProblem } from '../../lib/transfer/local-space';
+import { localSpaceProblem } from '../../lib/transfer/space';
 import { collectCovered, coveredWriters, listLocal } from '../../lib/transfer/switch/covered';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';

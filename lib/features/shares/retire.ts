@@ -41,8 +41,7 @@ import {
   untouchedMountWarnings,
   updateInPlace,
 } from '../../transfer/local-copy';
-import { localSpaceProblem } from '../../transfer/local-space';
-import { sizeText, totalSize } from '../../transfer/space';
+import { localSpaceProblem, sizeText, totalSize } from '../../transfer/space';
 import { listLocal } from '../../transfer/switch/covered';
 import { recordListing } from '../../transfer/switch/listing';
 import { otherWriters, patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';

@@ -22,8 +22,7 @@ import {
   untouchedMountWarnings,
   updateInPlace,
 } from '../../transfer/local-copy';
-import { localSpaceProblem } from '../../transfer/local-space';
-import { outageText, sizeText, totalSize } from '../../transfer/space';
+import { localSpaceProblem, outageText, sizeText, totalSize } from '../../transfer/space';
 import { listLocal } from '../../transfer/switch/covered';
 import { patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';
 import { attachedSet } from '../../xcat/attached';

@@ -37,6 +37,7 @@ import { siteConfigurations } from '../../services/data/site-configuration';
 import { runsTftp } from '../../services/xcatd/service';
 import { claimant, readOwner, releaseOwnership } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
+import { walkMs } from '../../transfer/changed-files';
 import {
   existsOnStorage,
   finishCopy,
@@ -54,7 +55,7 @@ import {
   removeRecord,
   rsyncFlagsFor,
 } from '../../transfer/copy';
-import { localSize, outageText, sizeText, spaceProblem, walkMs } from '../../transfer/space';
+import { localSize, outageText, sizeText, spaceProblem } from '../../transfer/space';
 import { listLocal } from '../../transfer/switch/covered';
 import { ignoreInCopies, recordListing } from '../../transfer/switch/listing';
 import { patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';

@@ -9,7 +9,7 @@ import type { Attachment } from '../../host/storage/attachment';
 import { runIn, type Tree } from '../../host/storage/local-tree';
 import { Failure } from '../../ocf/failure';
 import { isListed, listingFiles } from '../../xcat/records/listings';
-import { walkMs } from '../space';
+import { walkMs } from '../changed-files';
 
 // Two listings of a tree show what has changed in it. Times alone do not: a file keeps them when a directory above it is renamed.
 

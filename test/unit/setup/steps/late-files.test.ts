@@ -232,8 +232,8 @@ test('a removal does not merge local changes that were made before it began', as
   job('printf stale >file');
   link();
   for (const [module, name, result] of [
-    ['steps/copy', 'preCopy', undefined],
-    ['steps/local-space', 'localSpaceProblem', undefined],
+    ['transfer/copy', 'preCopy', undefined],
+    ['transfer/space', 'localSpaceProblem', undefined],
     ['shared-data/owner', 'readOwner', undefined],
     ['pacemaker/access', 'queryCib', undefined],
     ['cluster/state/followers', 'registeredUnits', []],
