@@ -4,10 +4,10 @@ import { type Check, check, clusterOrSkip, requireFinished } from '../../inspect
 import { comparisons, findingsOf, type HostComparison } from './comparisons';
 import { type Comparison, type ComparisonFacts, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';
-import { keyAdvice } from './key';
 import { pairOf } from './pair';
 import { matcher } from './places';
 import { compareTimer } from './refresh';
+import { keyAdvice } from './report';
 import { unguardedFindings } from './state-findings';
 
 const reportingId = 'nodes-reporting';

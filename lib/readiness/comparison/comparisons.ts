@@ -20,9 +20,11 @@ export interface HostComparison {
   readonly weight: 'takeover' | 'warning' | 'note';
 }
 
-function takeover(id: string, title: string, judge: HostComparison['judge']): HostComparison {
-  return { id, title, judge, weight: 'takeover' };
+function withWeight(weight: HostComparison['weight']) {
+  return (id: string, title: string, judge: HostComparison['judge']): HostComparison => ({ id, title, judge, weight });
 }
+
+const [takeover, warning, note] = [withWeight('takeover'), withWeight('warning'), withWeight('note')];
 
 export const comparisons: readonly HostComparison[] = [
   takeover('nodes-synclists', 'the sources of the synclists are the same on all nodes', synclistFinding),
@@ -36,24 +38,9 @@ export const comparisons: readonly HostComparison[] = [
   takeover('nodes-forwarding', 'IP forwarding is set alike on all nodes', forwardingFinding),
   takeover('nodes-routes', "all nodes reach xCAT's networks alike", routeFinding),
   takeover('nodes-time', 'all nodes would give compute nodes the time', timeFinding),
-  {
-    id: 'nodes-jobs',
-    title: "xCAT's scheduled jobs run on the active node, whichever it is",
-    judge: jobFinding,
-    weight: 'warning',
-  },
-  {
-    id: 'nodes-own-copy',
-    title: "nothing has been written to a passive node's own copy of a shared path",
-    judge: ownCopyFinding,
-    weight: 'warning',
-  },
-  {
-    id: 'nodes-other-files',
-    title: 'the other local files and the packages have been compared',
-    judge: otherFileFinding,
-    weight: 'note',
-  },
+  warning('nodes-jobs', "xCAT's scheduled jobs run on the active node, whichever it is", jobFinding),
+  warning('nodes-own-copy', "nothing has been written to a passive node's own copy of a shared path", ownCopyFinding),
+  note('nodes-other-files', 'the other local files and the packages have been compared', otherFileFinding),
 ];
 
 /** The findings of those comparisons that apply. */

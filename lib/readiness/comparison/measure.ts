@@ -4,6 +4,9 @@ import { Fingerprinter, type Fingerprints, type KnownDigests } from '../../host/
 import { isSkipped } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
+import { staticHostname } from '../../host/names/static-hostname';
+import { canonicalIp } from '../../host/network/ip-address';
+import { ownAddresses } from '../../host/network/own-addresses';
 import { addressOf, readRoutes } from '../../host/network/routes';
 import { installedPackages, packageDatabases } from '../../host/packages';
 import { processStartTime, procText } from '../../host/programs/processes';
@@ -13,11 +16,12 @@ import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import { followingPaths } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
+import { corosyncNodes } from '../../pacemaker/corosync';
 import { ntp } from '../../services/ntp/service';
 import { isFromMakentp, timeConfigFiles } from '../../services/ntp/time-config';
+import { virtualAddressesHere } from '../../vip/state';
 import { homeDirectories } from '../../xcat/files/users';
 import { versionFile, versionIn } from '../../xcat/layout';
-import { hostWords } from './host-words';
 import { includedFiles } from './includes';
 import { type Derived, derive, Inputs } from './inputs';
 import { findJobs, type Job } from './jobs';
@@ -269,4 +273,21 @@ async function servesTime(networks: readonly string[], deadline: Deadline): Prom
   if (leap === undefined || answers.length !== networks.length) return undefined;
   const hasTime = leap !== 'Not synchronised' || uptimeSeconds() - (processStartTime(pid) ?? 0) < synchronisingSeconds;
   return Object.fromEntries(networks.map((network, at) => [network, hasTime && answers[at] === 'Access allowed']));
+}
+
+/** Finds the hosts' names and addresses in a file. All addresses are searched for, so that a new one makes no file be read again. */
+function hostWords(): { readonly words: RegExp; readonly isOfHost: (word: string) => boolean } {
+  const nodes = [staticHostname(), ...corosyncNodes().flatMap(({ name, address }) => [name, address])];
+  const names = sortedUnique(nodes.flatMap((name) => name?.toLowerCase().replace(/^([a-z][^.]*)\..*/, '$1') ?? []));
+  const virtual = virtualAddressesHere().map(({ ip }) => canonicalIp(ip));
+  const own = [...names, ...ownAddresses().filter((ip) => !virtual.includes(ip) && !ip.startsWith('127.'))];
+  const forms = [
+    '\\d+(?:\\.\\d+){3}',
+    '[\\da-f]{4}:[\\da-f]*:[\\da-f:]*[\\da-f]',
+    ...names.map((name) => name.replace(/\W/g, '\\$&')),
+  ];
+  return {
+    words: new RegExp(`(?<![a-z\\d])(?:${forms.join('|')})(?![a-z\\d])`, 'gi'),
+    isOfHost: (word) => own.includes(word.includes(':') ? canonicalIp(word) : word.toLowerCase()),
+  };
 }

@@ -5,9 +5,9 @@ import { messageOf } from '../../ocf/failure';
 import { obstacleFindings } from './checks';
 import { comparisons, findingsOf } from './comparisons';
 import { readPeers } from './facts';
-import { clusterKey, sharedDataKey } from './key';
 import { measure, ownJobs } from './measure';
 import { pairOf } from './pair';
+import { clusterKey, sharedDataKey } from './report';
 import { unguardedFindings } from './state-findings';
 
 const limitMs = 45_000;

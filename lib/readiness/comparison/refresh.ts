@@ -22,12 +22,12 @@ import { isListed } from '../../xcat/records/listings';
 import { isSetUp } from '../../xcat/records/local-set';
 import { recallState, saveState, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
-import { clusterKey, sharedDataKey } from './key';
 import { isBehind, type Listing, type OwnCopy } from './listing';
 import { type Given, type Memory, measure } from './measure';
 import { forgetOwnCopy, searchOwnCopy } from './own-copy';
 import { matcher } from './places';
 import {
+  clusterKey,
   type Head,
   idOf,
   publishHead,
@@ -35,6 +35,7 @@ import {
   publishListing,
   readHeads,
   readListing,
+  sharedDataKey,
   withdrawPages,
   withdrawReport,
 } from './report';
