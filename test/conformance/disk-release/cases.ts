@@ -215,9 +215,18 @@ test('a stop waits out a pause of the disk, and lets a writer finish', async (t)
   const script = 'trap "echo >finished; exit" TERM; echo; while :; do echo >>written; sleep 0.1; done';
   await once(spawn('sh', ['-c', script], { cwd: install }).stdout, 'data');
   host.sh('fsfreeze', '--freeze', shared);
-  const thawed = sleep(8000).then(() => host.sh('fsfreeze', '--unfreeze', shared));
-  t.match(await host.stop(), { code: 0 });
-  await thawed;
+  const stop = host.stop();
+  try {
+    t.ok(
+      await waitUntil(() => host.log().includes('ending processes'), Deadline.in(120_000)),
+      'the stop meets the pause',
+    );
+    // From here the pause lasts longer than a process may otherwise take to end, and than a step may take on hung storage.
+    t.equal(await Promise.race([stop, sleep(6000, 'waits')]), 'waits');
+  } finally {
+    host.sh('fsfreeze', '--unfreeze', shared);
+  }
+  t.match(await stop, { code: 0 });
   t.ok(existsSync(`${shared}/install/finished`));
 });
 

@@ -99,8 +99,11 @@ export async function stop(node?: string, timeoutMs = 300_000, more: Readonly<Re
     reason += text;
   };
   const code = await runAction(agent, 'stop', { env, release: 'test', uid: 0, stdout: () => undefined, stderr });
-  return { code, reason, log: readFileSync('/run/log', 'utf8') };
+  return { code, reason, log: log() };
 }
+
+/** What the latest stop has logged so far. */
+export const log = () => readFileSync('/run/log', 'utf8');
 
 const others = () => allProcesses().filter((pid) => pid !== 1 && pid !== process.pid && identify(pid));
 
