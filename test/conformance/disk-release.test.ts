@@ -9,6 +9,14 @@ tap.test('a stop frees the disk from other mount namespaces', { timeout }, async
   await ensurePrograms({ python3: 'python3', 'mkfs.ext4': 'e2fsprogs' }, (line) => t.comment(line));
   const isolation = ['--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
   // The shell reaps orphans.
-  const words = ['sh', '-c', '"$@"; exit', 'init', process.execPath, join(__dirname, 'disk-release/cases.js')];
+  const words = [
+    'sh',
+    '-c',
+    '"$@"; exit',
+    'init',
+    process.execPath,
+    ...process.execArgv,
+    join(__dirname, 'disk-release/cases.js'),
+  ];
   await t.spawn('unshare', [...isolation, ...words], { timeout }, 'layouts');
 });

@@ -5,18 +5,19 @@ import { ensureImage } from '../lab/image';
 import { type ProfileName, profiles } from '../lab/profiles';
 import { sourceTree } from '../unit/cluster/sources';
 
-/** $1 an empty directory, $2 the image, $3 the source tree, $4 Node, $5 the test. The mounts end with the process. */
+/** $1 an empty directory, $2 the image, $3 the source tree, $4 Node, then its arguments. The mounts end with the process. */
 const enter = `mount -t tmpfs scratch "$1"; cd "$1"; mkdir upper work root
   mount -t overlay image -o "lowerdir=$2,upperdir=upper,workdir=work" root
   mkdir -p "root$3"; touch root/node
   mount --rbind "$3" "root$3"; mount --bind "$4" root/node; mount -t proc proc root/proc
-  exec chroot root env --chdir="$3" /node "$5"`;
+  tree=$3; shift 4; exec chroot root env --chdir="$tree" /node "$@"`;
 
 /** Runs a compiled test of this directory with the programs of a profile's image, and no daemons. The image is not changed. */
 export function testInImage(profile: ProfileName, file: string, timeoutMs: number): void {
   tap.test(`${file} on ${profile}`, { timeout: timeoutMs }, async (t) => {
     const image = await ensureImage(profiles[profile], { log: (line) => t.comment(line) });
-    const words = [t.testdir(), image, sourceTree, realpathSync(process.execPath), join(__dirname, `${file}.js`)];
+    const node = [realpathSync(process.execPath), ...process.execArgv];
+    const words = [t.testdir(), image, sourceTree, ...node, join(__dirname, `${file}.js`)];
     await t.spawn('unshare', ['--mount', 'sh', '-ec', enter, 'sh', ...words], { timeout: timeoutMs }, file);
   });
 }

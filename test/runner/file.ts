@@ -22,7 +22,8 @@ export async function runFile(name: string, { tree, node, env, ids }: Account): 
   const began = performance.now();
   const timeoutSeconds = limitSeconds(name);
   const privateRoot = join(tree, '.tap/hosts', `${process.pid}-${name.replaceAll('/', '-')}`);
-  const preload = isUnit(name) ? ['--require', join(tree, 'build/js/test/runner/private-host.js')] : [];
+  const modules = isUnit(name) ? ['exact-patterns', 'private-host'] : ['exact-patterns'];
+  const preload = modules.flatMap((module) => ['--require', join(tree, `build/js/test/runner/${module}.js`)]);
   // Other programs, such as flock, are given paths of the agents' run state too.
   const ofUnit = isUnit(name) && { PRIVATE_ROOT: privateRoot, HA_RSCTMP: join(privateRoot, 'run/resource-agents') };
   const child = spawn(node, [...preload, join(tree, 'build/js/test', `${name}.test.js`)], {

@@ -69,7 +69,8 @@ test("while a daemon-reload has removed the init script's unit, its permanent dr
   t.equal(obsolete(), undefined);
   mkdirSync('/lib/systemd/system', { recursive: true });
   writeFileSync(packaged(dhcpd), ubuntu);
-  t.match(obsolete(), ['PIDFile=/run/dhcpd.pid'], 'Ubuntu has the script too, but its unit counts');
+  const settings = ['PIDFile=/run/dhcpd.pid', 'RemainAfterExit=no', 'KillMode=control-group'];
+  t.strictSame(obsolete(), settings, 'Ubuntu has the script too, but its unit counts');
 });
 
 const conserver = 'conserver-server';

@@ -76,7 +76,8 @@ test('options are parsed from drbdadm dump of 8.4 and 9, including the common se
     const options = parseDrbdOptions(recorded(`drbdadm-${release}-dump`));
     t.match(options, {
       protocol: ['A'],
-      fencing: ['resource-and-stonith'],
+      // 8.4 repeats it for each host.
+      fencing: Array(release === '9' ? 1 : 3).fill('resource-and-stonith'),
       'allow-two-primaries': ['yes'],
       'after-sb-0pri': ['discard-younger-primary'],
       'fence-peer': [/^\/usr\/lib\/drbd\/crm-fence-peer(\.9)?\.sh --timeout 60$/],
