@@ -18,24 +18,7 @@ import {
   takeLateError,
 } from './stuck-child';
 
-/** What is asked of shared storage. */
-type StorageRequest =
-  | { readonly op: 'read'; readonly path: string }
-  | { readonly op: 'kinds'; readonly paths: readonly string[] }
-  | { readonly op: 'overwrite'; readonly path: string; readonly text: string; readonly sync?: boolean }
-  | { readonly op: 'remove'; readonly path: string }
-  | ChildRequest;
-
 type PathKind = 'directory' | 'file' | 'other' | 'absent';
-
-/** The result of each operation. The other operations return an empty object. */
-interface Answers {
-  readonly read: { readonly text: string | null };
-  readonly kinds: { readonly kinds: readonly PathKind[] };
-  readonly overwrite: { readonly found: boolean };
-}
-
-type StorageAnswer<Op extends string> = Op extends keyof Answers ? Answers[Op] : object;
 
 /** How long a monitor or a command waits for one small read or write on the shared directory, in ms. */
 export const storageLimitMs = 5000;
@@ -48,6 +31,9 @@ export const storageLimitMs = 5000;
  * Failure `storage-hung`. A monitor throws `storage-waits` after `limitMs`. The Failure is `storage-delayed` if a responsive NFSv4 server
  * delays the request, and `timeout` if the storage is not to blame. All operations but `run` throw `storage-full` if there is no space, and
  * `storage-error` for any other system error.
+ *
+ * Monitors' requests use small system tools. On NFSv4, files are opened with O_DIRECT: from version 4.1 this node then gets no delegation,
+ * which would delay the next node after a crash.
  */
 export class SharedStorage {
   constructor(
@@ -58,12 +44,28 @@ export class SharedStorage {
 
   /** The text of a file; null when there is none. */
   async read(path: string): Promise<string | null> {
-    return (await this.perform({ op: 'read', path })).text;
+    const command = nfs4MountOf(path)
+      ? ['/bin/dd', `if=${path}`, 'iflag=direct', 'bs=1M', 'status=none']
+      : ['/bin/cat', '--', path];
+    const result = await this.child({ command, subject: path, mayOutlive: true });
+    if (isAbsence(result.stderr)) return null;
+    this.requireSuccess(result);
+    return result.stdout;
   }
 
   /** What each path is; links are followed. */
   async kinds(paths: readonly string[]): Promise<readonly PathKind[]> {
-    return (await this.perform({ op: 'kinds', paths })).kinds;
+    const command = ['/usr/bin/stat', '-L', '--format=%F:%n', '--', ...paths];
+    const { stdout, stderr } = await this.child({ command, subject: paths.join(', '), mayOutlive: true });
+    const lines = stdout.split('\n').filter((line) => line !== '');
+    const complaints = stderr.split('\n').filter((line) => line !== '');
+    const unknown = complaints.find((line) => !isAbsence(line));
+    if (unknown) throw this.failure(unknown);
+    // Output that was truncated by a full /run must not be taken to mean that the other paths are absent.
+    if (lines.length + complaints.length < paths.length)
+      throw this.failure('no answer (is there no room left in /run?)');
+    const found = new Map(lines.map((line) => [line.slice(line.indexOf(':') + 1), line] as const));
+    return paths.map((path) => kindOf(found.get(path)));
   }
 
   /** Replaces a file atomically and durably. It keeps its owner and mode, and a missing directory is made. */
@@ -73,48 +75,60 @@ export class SharedStorage {
 
   /** Overwrites the beginning of a file, and returns whether it exists. For frequent writes: not atomic, and durable only with `sync`. */
   async overwrite(path: string, text: string, { sync = false } = {}): Promise<boolean> {
-    return (await this.perform({ op: 'overwrite', path, text, sync })).found;
+    const direct = nfs4MountOf(path) ? ['oflag=direct', 'bs=1M'] : [];
+    const command = ['/bin/dd', `of=${path}`, `conv=notrunc,nocreat${sync ? ',fsync' : ''}`, ...direct, 'status=none'];
+    // A monitor overwrites only its own heartbeat, which does no harm when it is late.
+    const isHeartbeat = runningAction()?.name === 'monitor';
+    const result = await this.child({ command, input: text, subject: path, mayOutlive: isHeartbeat, isHeartbeat });
+    if (isAbsence(result.stderr)) return false;
+    this.requireSuccess(result);
+    return true;
   }
 
   /** Removes a file, if it exists. */
   async remove(path: string): Promise<void> {
-    await this.perform({ op: 'remove', path });
+    this.requireSuccess(await this.child({ command: ['/bin/rm', '-f', '--', path], subject: path }));
   }
 
   /** Runs a program that uses the directory. */
   run(words: readonly string[]): Promise<ChildResult> {
-    return boundedChild(this.directory, { command: words, subject: this.directory }, this.deadline, this.limitMs);
+    return this.child({ command: words, subject: this.directory });
   }
 
-  /** Performs any request, including the rarer ones of storage-child.ts. */
-  async perform<R extends StorageRequest>(request: R): Promise<StorageAnswer<R['op']>> {
+  /** Has this program perform a request (storage-child.ts). It starts more slowly than a system tool. */
+  async perform(request: ChildRequest): Promise<void> {
     const { directory, deadline, limitMs } = this;
     const limit = patientAction() ? deadline.remaining() : deadline.limit(limitMs);
-    const tool = toolFor(request, limit);
-    const subject = 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory;
-    const mayOutlive = runningAction() !== undefined && isHarmlessWhenLate(request);
-    const isHeartbeat = mayOutlive && request.op === 'overwrite';
-    const answer = tool.read(
-      await boundedChild(directory, { ...tool, subject, mayOutlive, isHeartbeat }, deadline, limitMs),
-    );
-    if ('error' in answer) throw failureOf(directory, answer.error);
-    return answer as StorageAnswer<R['op']>;
+    const { stdout } = await this.child({
+      command: selfCommand(['storage']),
+      // Pass the request on standard input, because the text may be long or secret.
+      input: JSON.stringify({ ...request, expires: uptimeSeconds() + limit / 1000 }),
+      subject: 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory,
+      mayOutlive: request.op === 'probe',
+    });
+    const answer = withFields<{ readonly error?: string }>(jsonValue(stdout), {});
+    if (!answer) throw this.failure('the child process for the storage was killed');
+    if (answer.error !== undefined) throw this.failure(answer.error);
+  }
+
+  private child(job: Job): Promise<ChildResult> {
+    const mayOutlive = job.mayOutlive === true && runningAction() !== undefined;
+    return boundedChild(this.directory, { ...job, mayOutlive }, this.deadline, this.limitMs);
+  }
+
+  private requireSuccess({ code, stderr }: ChildResult): void {
+    if (code !== 0) throw this.failure(stderr.trim() || `the command exited with ${code}`);
+  }
+
+  private failure(error: string): Failure {
+    const full = /no space left on device|quota exceeded/i.test(error);
+    if (!full) return new Failure('storage-error', `${this.directory}: ${error}`);
+    return new Failure('storage-full', `no space is left in ${this.directory} (${error}); free some there`);
   }
 }
 
 export function sharedStorage(directory: string, deadline: Deadline, limitMs = storageLimitMs): SharedStorage {
   return new SharedStorage(directory, deadline, limitMs);
-}
-
-/** A monitor overwrites only its own heartbeat. */
-function isHarmlessWhenLate({ op }: StorageRequest): boolean {
-  return ['read', 'kinds', 'probe'].includes(op) || (op === 'overwrite' && !patientAction());
-}
-
-function failureOf(directory: string, error: string): Failure {
-  const full = /no space left on device|quota exceeded/i.test(error);
-  if (!full) return new Failure('storage-error', `${directory}: ${error}`);
-  return new Failure('storage-full', `no space is left in ${directory} (${error}); free some there`);
 }
 
 /** Whether an agent's start is running, and the path is on NFSv4. */
@@ -128,10 +142,12 @@ export function nfs4MountOf(path: string): Mount | undefined {
   return mount?.type === 'nfs4' ? mount : undefined;
 }
 
-interface Job extends Pick<Tool, 'command' | 'input'> {
+interface Job {
+  readonly command: readonly string[];
+  readonly input?: string;
   /** The files that it works on, for messages. */
   readonly subject: string;
-  /** The child is not killed when it is abandoned. Its end then shows that the storage is slow, and not dead. */
+  /** In an agent, the child is not killed when it is abandoned. Its end then shows that the storage is slow, and not dead. */
   readonly mayOutlive?: boolean;
   /** If the last one has failed after it was abandoned, its error is the answer to this one. */
   readonly isHeartbeat?: boolean;
@@ -183,75 +199,9 @@ function lateFailure(delay: Delay, directory: string, subject: string, pid: numb
   return new Failure(runningAction()?.name === 'monitor' ? 'storage-waits' : 'storage-hung', text);
 }
 
-/** The command that performs a request, and the parser of its result. */
-interface Tool {
-  readonly command: readonly string[];
-  readonly input?: string;
-  readonly read: (result: ChildResult) => object | { readonly error: string };
-}
-
-/**
- * Monitors' requests use small system tools. The others use this program (storage-child.ts), which starts more slowly. On NFSv4, files are
- * opened with O_DIRECT: from version 4.1 this node then gets no delegation, which would delay the next node after a crash.
- */
-export function toolFor(request: StorageRequest, limit: number): Tool {
-  switch (request.op) {
-    case 'read':
-      return {
-        command: nfs4MountOf(request.path)
-          ? ['/bin/dd', `if=${request.path}`, 'iflag=direct', 'bs=1M', 'status=none']
-          : ['/bin/cat', '--', request.path],
-        read: (result) => (isAbsence(result.stderr) ? { text: null } : orError(result, { text: result.stdout })),
-      };
-    case 'kinds':
-      return {
-        command: ['/usr/bin/stat', '-L', '--format=%F:%n', '--', ...request.paths],
-        read: (result) => kindsOf(request.paths, result),
-      };
-    case 'overwrite':
-      return {
-        command: [
-          '/bin/dd',
-          `of=${request.path}`,
-          `conv=notrunc,nocreat${request.sync ? ',fsync' : ''}`,
-          ...(nfs4MountOf(request.path) ? ['oflag=direct', 'bs=1M'] : []),
-          'status=none',
-        ],
-        input: request.text,
-        read: (result) =>
-          result.code !== 0 && isAbsence(result.stderr) ? { found: false } : orError(result, { found: true }),
-      };
-    case 'remove':
-      return { command: ['/bin/rm', '-f', '--', request.path], read: (result) => orError(result, {}) };
-    default:
-      return {
-        command: selfCommand(['storage']),
-        // Pass the request on standard input, because the text may be long or secret.
-        input: JSON.stringify({ ...request, expires: uptimeSeconds() + limit / 1000 }),
-        read: ({ stdout }) =>
-          withFields<object>(jsonValue(stdout), {}) ?? { error: 'the child process for the storage was killed' },
-      };
-  }
-}
-
 /** Only ENOENT and ENOTDIR prove that a path does not exist. */
 function isAbsence(complaint: string): boolean {
   return /: (No such file or directory|Not a directory)$/m.test(complaint);
-}
-
-function orError({ code, stderr }: ChildResult, answer: object): object | { error: string } {
-  return code === 0 ? answer : { error: stderr.trim() || `the command exited with ${code}` };
-}
-
-function kindsOf(paths: readonly string[], { stdout, stderr }: ChildResult): object | { error: string } {
-  const unknown = stderr.split('\n').find((line) => line !== '' && !isAbsence(line));
-  if (unknown) return { error: unknown };
-  const lines = stdout.split('\n').filter((line) => line !== '');
-  const absences = stderr.split('\n').filter((line) => line !== '');
-  // Output that was truncated by a full /run must not be taken to mean that the other paths are absent.
-  if (lines.length + absences.length < paths.length) return { error: 'no answer (is there no room left in /run?)' };
-  const found = new Map(lines.map((line) => [line.slice(line.indexOf(':') + 1), line] as const));
-  return { kinds: paths.map((path) => kindOf(found.get(path))) };
 }
 
 function kindOf(line: string | undefined): PathKind {

@@ -8,7 +8,7 @@ import { leaseWaits } from '../../../../lib/host/storage/delays';
 import { awaitDatabaseFiles, recallDelegations } from '../../../../lib/host/storage/delegations';
 import { readMounts } from '../../../../lib/host/storage/mounts';
 import { leaseSeconds, nfsVersion, returnedDelegations } from '../../../../lib/host/storage/nfs-statistics';
-import { sharedStorage, toolFor } from '../../../../lib/host/storage/storage';
+import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { Failure } from '../../../../lib/ocf/failure';
@@ -79,10 +79,15 @@ test('the lease time, NFS version and count of returned delegations are read for
 
 test('on NFSv4, and only there, files are read and overwritten with O_DIRECT', async (t) => {
   const path = join(fixture(t).shared, 'file');
-  t.match(toolFor({ op: 'read', path }, limitMs).command.join(' '), /iflag=direct/);
-  t.match(toolFor({ op: 'overwrite', path, text: '' }, limitMs).command.join(' '), /oflag=direct/);
-  t.notMatch(toolFor({ op: 'read', path: '/etc/hosts' }, limitMs).command.join(' '), /direct/);
-  t.notMatch(toolFor({ op: 'overwrite', path: '/etc/hosts', text: '' }, limitMs).command.join(' '), /direct/);
+  const runChild = t.captureFn(async () => ({ code: 0, stdout: '', stderr: '' }));
+  const mocks = { '../../../../lib/host/programs/child.js': { runChild } };
+  const storage = t.mockRequire('../../../../lib/host/storage/storage.js', mocks).sharedStorage('/', long());
+  for (const file of [path, '/etc/hosts']) {
+    await storage.read(file);
+    await storage.overwrite(file, '');
+  }
+  const flags = runChild.calls.map(({ args: [words] }) => words.filter((word) => word.endsWith('=direct')));
+  t.strictSame(flags, [['iflag=direct'], ['oflag=direct'], [], []]);
 });
 
 test('outside a start, a delayed write is given up: it degrades a monitor, and blocks no other request', async (t) => {

@@ -7,7 +7,7 @@ import { identify } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { remember } from '../../../../lib/host/run-state';
 import { mountBehindLinks } from '../../../../lib/host/storage/mounts';
-import { sharedStorage, toolFor } from '../../../../lib/host/storage/storage';
+import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { serveStorageRequest } from '../../../../lib/host/storage/storage-child';
 import { stuckChild, stuckRecord } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
@@ -192,10 +192,15 @@ test("a path's file system is found through symbolic links, without accessing th
 });
 
 test("a path missing from stat's output is an error, not absent, since the output may be truncated", async (t) => {
-  const { read } = toolFor({ op: 'kinds', paths: ['/one', '/two'] }, limitMs);
+  const shared = fixture(t);
+  const kindsAfter = (stdout: string, stderr: string) => {
+    const mocks = { '../../../../lib/host/programs/child.js': { runChild: async () => ({ code: 1, stdout, stderr }) } };
+    const { sharedStorage: mocked } = t.mockRequire('../../../../lib/host/storage/storage.js', mocks);
+    return mocked(shared, Deadline.in(limitMs)).kinds(['/one', '/two']);
+  };
   const absent = (path: string) => `stat: cannot statx '${path}': No such file or directory`;
   const said = 'directory:/one\n';
-  t.strictSame(read({ code: 1, stdout: said, stderr: `${absent('/two')}\n` }), { kinds: ['directory', 'absent'] });
-  t.match(read({ code: 1, stdout: said, stderr: '' }), { error: /no answer/ });
-  t.match(read({ code: 1, stdout: '', stderr: '' }), { error: /no answer/ });
+  t.strictSame(await kindsAfter(said, `${absent('/two')}\n`), ['directory', 'absent']);
+  await t.rejects(kindsAfter(said, ''), { id: 'storage-error', message: /no answer/ });
+  await t.rejects(kindsAfter('', ''), { id: 'storage-error', message: /no answer/ });
 });
