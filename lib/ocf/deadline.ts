@@ -38,17 +38,27 @@ export class Deadline {
   }
 }
 
-/** Polls `condition` every `everyMs`, at least once. Returns true when it holds, or false when the deadline passes. */
-export async function waitUntil(
+/** Calls `look` every `everyMs`, at least once, until its result `isFinal` or the deadline passes. Returns the last result. */
+export async function pollUntil<T>(
+  look: () => T | Promise<T>,
+  isFinal: (result: T) => boolean,
+  deadline: Deadline,
+  everyMs = 100,
+): Promise<T> {
+  for (;;) {
+    const result = await look();
+    if (isFinal(result) || deadline.passed()) return result;
+    await deadline.sleep(everyMs);
+  }
+}
+
+/** Polls `condition` in the same way. Returns true when it holds, or false when the deadline passes. */
+export function waitUntil(
   condition: () => boolean | Promise<boolean>,
   deadline: Deadline,
   everyMs = 100,
 ): Promise<boolean> {
-  for (;;) {
-    if (await condition()) return true;
-    if (deadline.passed()) return false;
-    await deadline.sleep(everyMs);
-  }
+  return pollUntil(condition, Boolean, deadline, everyMs);
 }
 
 /** Returns the result of `work`, or `late` if it takes longer than `ms`. The work is not cancelled. */

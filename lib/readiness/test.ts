@@ -8,7 +8,7 @@ import { ownAddressBeside } from '../host/network/virtual-address';
 import { isInstalled } from '../host/programs/run';
 import { bootId } from '../host/run-state';
 import { fact, valueIfKnown } from '../inspection/fact';
-import { type Deadline, waitUntil } from '../ocf/deadline';
+import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
 import { messageOf, succeeds } from '../ocf/failure';
 import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { attachedSet } from '../xcat/attached';
@@ -186,11 +186,6 @@ export function minimumClockOffset(from: number, to: number, other: number): num
 
 /** Waits for the active node's answer, and returns the time on its clock. Returns undefined if it does not answer. */
 async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
-  let activeAt: number | undefined;
-  const isOver = async () => {
-    activeAt = await readAnswer(activeNode, id, deadline);
-    return activeAt !== undefined || attachedSet() !== undefined;
-  };
-  await waitUntil(isOver, deadline.within(answerMs), 3000);
-  return activeAt;
+  const isOver = (activeAt: number | undefined) => activeAt !== undefined || attachedSet() !== undefined;
+  return pollUntil(() => readAnswer(activeNode, id, deadline), isOver, deadline.within(answerMs), 3000);
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { errorLine } from '../../host/programs/error-line';
 import { measuredLoad } from '../../host/standstill';
 import { sharedStorage } from '../../host/storage/storage';
-import { waitUntil } from '../../ocf/deadline';
+import { pollUntil } from '../../ocf/deadline';
 import { Failure, type Problem } from '../../ocf/failure';
 import { configurationDirectory } from '../../xcat/layout';
 import type { Database, DatabaseContext } from '../database';
@@ -21,12 +21,9 @@ export const sqlite: Database = {
     const { awaitDatabaseFiles } = await import('../../host/storage/delegations.js');
     await awaitDatabaseFiles(configurationDirectory, context.deadline);
     await requireTables(context);
-    let lock: Problem | undefined;
-    const isFree = async () => {
-      lock = await checkIntegrity(context, 'mayRecover');
-      return lock === undefined;
-    };
-    await waitUntil(isFree, context.deadline.reserving(3 * context.statementTimeoutMs));
+    const patience = context.deadline.reserving(3 * context.statementTimeoutMs);
+    const check = () => checkIntegrity(context, 'mayRecover');
+    const lock = await pollUntil(check, (problem) => problem === undefined, patience);
     if (lock) throw new Failure(lock.id, lock.message);
   },
 

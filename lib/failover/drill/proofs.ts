@@ -1,7 +1,7 @@
 import { askDhcpServer, askTftpServer, askTimeServer } from '../../host/network/datagrams';
 import { acceptsConnections, askNameServer, askWebServer, probeSocket } from '../../host/network/service-requests';
 import { askServiceNode, type ServiceNode } from '../../inspection/facts/service-nodes';
-import { Deadline, waitUntil } from '../../ocf/deadline';
+import { Deadline, pollUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { WebNeeds } from '../../readiness/web-server';
 import type { ServiceName } from '../../services/catalogue';
@@ -91,15 +91,10 @@ async function retried(
   stop: AbortSignal,
   deadline: Deadline,
 ): Promise<Proof> {
-  let last: Answer = { result: 'failed', detail: '' };
-  const isDecided = async (): Promise<boolean> => {
-    // Each attempt has its own deadline, so that the last one is not cut short with a misleading error.
-    last = await ask(Deadline.in(patienceMs)).catch(
-      (error: unknown): Answer => ({ result: 'failed', detail: messageOf(error) }),
-    );
-    return last.result !== 'failed' || stop.aborted;
-  };
-  await waitUntil(isDecided, deadline, 1000);
+  // Each attempt has its own deadline, so that the last one is not cut short with a misleading error.
+  const askOnce = () =>
+    ask(Deadline.in(patienceMs)).catch((error: unknown): Answer => ({ result: 'failed', detail: messageOf(error) }));
+  const last = await pollUntil(askOnce, ({ result }) => result !== 'failed' || stop.aborted, deadline, 1000);
   return { service, ...last };
 }
 

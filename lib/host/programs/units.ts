@@ -1,4 +1,4 @@
-import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { type Deadline, pollUntil, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { filesIn, namesIn } from '../files/local-file';
@@ -103,12 +103,9 @@ export async function unitActivity(units: readonly string[], since: number, dead
 
 /** Ends systemd's attempts to restart units that cannot start. An attempt that is under way may finish: it may be an administrator's. */
 export async function endRestartLoop(units: readonly string[], deadline: Deadline): Promise<void> {
-  let states: readonly string[] = [];
-  const isBetweenAttempts = async () => {
-    states = (await unitStates(units, deadline)) ?? [];
-    return states.every((state) => crashed.test(state) || !/^ActiveState=(de)?activating$/m.test(state));
-  };
-  await waitUntil(isBetweenAttempts, deadline.within(5000), 200);
+  const look = async () => (await unitStates(units, deadline)) ?? [];
+  const isBetweenAttempts = (state: string) => crashed.test(state) || !/^ActiveState=(de)?activating$/m.test(state);
+  const states = await pollUntil(look, (all) => all.every(isBetweenAttempts), deadline.within(5000), 200);
   await resetUnits(
     units.filter((_unit, index) => crashed.test(states[index] ?? '')),
     deadline,
@@ -176,12 +173,9 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
  * systemd never got the request to stop it, a restart is pending too.
  */
 async function clearFailure(unit: string, deadline: Deadline): Promise<void> {
-  let state = '';
-  const hasSettled = async () => {
-    [state = ''] = (await unitStates([unit], deadline)) ?? [];
-    return !/^ActiveState=(active|deactivating)$/m.test(state);
-  };
-  await waitUntil(hasSettled, deadline, 20);
+  const look = async () => (await unitStates([unit], deadline))?.[0] ?? '';
+  const hasSettled = (state: string) => !/^ActiveState=(active|deactivating)$/m.test(state);
+  const state = await pollUntil(look, hasSettled, deadline, 20);
   if (/^SubState=auto-restart/m.test(state)) await askToStop([unitName(unit)], deadline, deadline.remaining());
   if (crashed.test(state)) await systemctl(['reset-failed', unitName(unit)], deadline);
 }

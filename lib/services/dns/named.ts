@@ -3,7 +3,7 @@ import { askNameServer } from '../../host/network/service-requests';
 import { hasThreadIn } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { type Deadline, waitUntil } from '../../ocf/deadline';
+import { type Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { currentAttachments } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
@@ -81,15 +81,12 @@ async function answerProblem(
   deadline: Deadline,
 ): Promise<Failure | undefined> {
   const { askForZone } = await import('./own-zone.js');
-  let answer = 'silent' as ZoneAnswer;
   const settling = deadline.within(settlingMs);
   // On a slow host, loading the zones takes longer.
   const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => hasThreadIn(pid, 'R')));
-  const isFinal = async () => {
-    answer = await askForZone(master, domain, deadline.remaining());
-    return answer === 'served' || answer === 'foreign' || (settling.passed() && !isLoading());
-  };
-  await waitUntil(isFinal, deadline, 20);
+  const isFinal = (found: ZoneAnswer) =>
+    found === 'served' || found === 'foreign' || (settling.passed() && !isLoading());
+  const answer = await pollUntil(() => askForZone(master, domain, deadline.remaining()), isFinal, deadline, 20);
   if (answer !== 'served' && answer !== 'foreign') {
     if (answer === 'closed') return new Failure('dns-silent', `named does not listen on ${master}`);
     const how = answer === 'SERVFAIL' ? 'answers SERVFAIL' : 'does not answer';

@@ -2,7 +2,7 @@ import { sampleText } from '../../findings/finding';
 import { loggerUnits } from '../../host/programs/loggers';
 import { callers, type Writer, writersOf } from '../../host/programs/writers';
 import { bootUnits, runningServices } from '../../local-services';
-import { Deadline, waitUntil } from '../../ocf/deadline';
+import { Deadline, pollUntil } from '../../ocf/deadline';
 import type { SetupContext, StepIo } from '../../runner/step';
 
 // A path is not switched while a process has a file open for writing in it, or its working directory there: it would go on writing to the
@@ -28,17 +28,14 @@ export function foreignWriters(paths: readonly string[], { units, database }: Se
 
 /** Waits until `find` returns no writer, and names them meanwhile. Returns those that stay. */
 export async function awaitWriters(find: () => Writer[], limitMs: number, io?: WaitIo): Promise<Writer[]> {
-  let writers: Writer[] = [];
   let shown = '';
-  const isOver = () => {
-    writers = find();
+  const isOver = (writers: Writer[]) => {
     if (writers.length === 0 || io?.stop?.aborted) return true;
     if (shown !== writersText(writers)) io?.progress(`waiting up to ${limitMs / 1000} s: ${writersText(writers)}`);
     shown = writersText(writers);
     return false;
   };
-  await waitUntil(isOver, Deadline.in(limitMs), 250);
-  return writers;
+  return pollUntil(find, isOver, Deadline.in(limitMs), 250);
 }
 
 /** @throws Error that names the writers that stay. */
