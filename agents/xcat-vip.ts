@@ -148,8 +148,7 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   const { planAddress, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
-  const { holdClients } = await import('../lib/vip/drop-refusals.js');
-  const { correctUdpReplies } = await import('../lib/vip/udp-replies.js');
+  const { holdClients, correctUdpReplies } = await import('../lib/vip/packet-rules.js');
   const { holdUntilExported } = await import('../lib/services/nfs/block-clients.js');
   const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
   const ip = canonicalIp(values.ip);
@@ -171,7 +170,8 @@ async function start(values: Values, context: ActionContext): Promise<void> {
  * have it.
  */
 async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
-  const { restoreNames, resetConnections, takeDownAddress, removeRules } = await import('../lib/vip/stop.js');
+  const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
+  const { removeRules } = await import('../lib/vip/packet-rules.js');
   const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
   const state = vipState.recall(context.instance);
   // The parameter may have changed since the start.

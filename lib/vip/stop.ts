@@ -3,13 +3,10 @@ import { undoNameEdits } from '../host/names/name-service';
 import { releaseResolved, removeResolvedServer } from '../host/names/resolved';
 import { heldAddresses, removeAddress } from '../host/network/addresses';
 import { cutConnections } from '../host/network/neighbours';
-import { removeTable } from '../host/network/nftables';
 import type { ActionContext } from '../ocf/agent';
 import { Failure, messageOf } from '../ocf/failure';
-import { refusalsTable } from './drop-refusals';
 import { restrainNetworkManagers } from './network-managers';
 import { hostnamesOf, isNameserver, nameSettingsOf, vipState } from './state';
-import { repliesTable } from './udp-replies';
 
 /** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
 export function restoreNames(ip: string, hostname: string | undefined, context: ActionContext): Promise<void> {
@@ -44,13 +41,4 @@ export async function takeDownAddress(ip: string, { deadline, log }: ActionConte
   const [left] = await places();
   if (left)
     throw new Failure('vip-stays', `${ip} is still on ${left.nic} after it was removed${error ? `: ${error}` : ''}`);
-}
-
-/** Removes the rules of holdClients and correctUdpReplies, if there are any. A failure is only logged. */
-export async function removeRules(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  const remove = (table: string) =>
-    removeTable(table, deadline).catch((error: unknown) =>
-      log.warning(`the nftables table ${table} was not removed; it blocks nothing: ${messageOf(error)}`),
-    );
-  await Promise.all([refusalsTable(ip), repliesTable(ip)].map(remove));
 }

@@ -6,7 +6,7 @@ import { Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { openRoleState, type RoleState } from '../../role-state/role-state';
 import { saveHostsEntries } from '../../role-state/saved-hosts';
-import { holdClients } from '../../vip/drop-refusals';
+import { holdClients } from '../../vip/packet-rules';
 import { vipState } from '../../vip/state';
 import { attachedSet, sharedStorageAnswers } from '../../xcat/attached';
 import { isSetUp } from '../../xcat/records/local-set';
