@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs';
 import type { ActionContext, AgentActions } from '../ocf/agent';
 import { durationMs } from '../ocf/duration';
 import { attempt } from '../ocf/failure';
 import type { Parameter, ParameterTable } from '../ocf/parameters';
 import { uptimeSeconds } from './clock';
 import { withFields } from './files/json';
+import { procText } from './programs/processes';
 import { forget, recall, remember } from './run-state';
 
 // Slow is not dead (docs/design.md, rule 28). A request without an answer is a failure only after a standstill of `stall_timeout`. That is
@@ -121,7 +121,6 @@ function recordOf(subject: string): string {
 
 /** The load of this host, for the reason of a wait: "load 31.2, 14 in I/O wait". */
 export function measuredLoad(): string {
-  const read = (file: string) => attempt(() => readFileSync(`/proc/${file}`, 'utf8')) ?? '';
-  const blocked = /^procs_blocked (\d+)/m.exec(read('stat'))?.[1];
-  return blocked ? `load ${Number.parseFloat(read('loadavg')).toFixed(1)}, ${blocked} in I/O wait` : 'load unknown';
+  const blocked = /^procs_blocked (\d+)/m.exec(procText('stat'))?.[1];
+  return blocked ? `load ${Number.parseFloat(procText('loadavg')).toFixed(1)}, ${blocked} in I/O wait` : 'load unknown';
 }

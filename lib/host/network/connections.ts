@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { attempt } from '../../ocf/failure';
+import { procText } from '../programs/processes';
 import { failureText, run } from '../programs/run';
 import { canonicalIp, familyOf } from './ip-address';
 import { ownAddresses } from './own-addresses';
@@ -15,7 +15,7 @@ export function openConnections(): TcpConnection[] {
   const own = ownAddresses();
   // A local client of a virtual address has another of the node's addresses.
   return ['tcp', 'tcp6']
-    .flatMap((table) => parseConnections(attempt(() => readFileSync(`/proc/net/${table}`, 'utf8')) ?? ''))
+    .flatMap((table) => parseConnections(procText(`net/${table}`)))
     .filter((connection) => !own.includes(/ (\S+):\d+$/.exec(connection)?.[1] ?? ''));
 }
 

@@ -47,7 +47,8 @@ function isWritable(pid: number, fd: string): boolean {
   return ((attempt(() => lstatSync(`/proc/${pid}/fd/${fd}`).mode) ?? 0) & 0o200) !== 0;
 }
 
-function unitOf(pid: number): string | undefined {
+/** The service unit of a process, without `.service`. */
+export function unitOf(pid: number): string | undefined {
   const groups = procText(`${pid}/cgroup`);
   return /:\/system\.slice\/(?:[^/\n]+\.slice\/)*([^/\n]+)\.service(?:\/|$)/m.exec(groups)?.[1];
 }

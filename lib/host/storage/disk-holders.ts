@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { isAbsolute, join, normalize, relative } from 'node:path';
 import { attempt } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
-import { readLocalFile } from '../files/local-file';
 import { decodeOctalEscapes, isBelow } from '../files/paths';
-import { allProcesses, mappedFiles, processesUsing, programName } from '../programs/processes';
+import { allProcesses, mappedFiles, processesUsing, procLink, programName } from '../programs/processes';
 import { ownDropIns } from '../programs/unit-definition';
+import { unitOf } from '../programs/writers';
 import { isSingleNodeFileSystem, type Mount, mountOf, ownFileSystem, pathBehindLinks, readMounts } from './mounts';
-import { type Namespace, otherNamespaces, procLink, threadOf } from './namespaces';
+import { type Namespace, otherNamespaces, threadOf } from './namespaces';
 import { childrenOf, isCovered, parentOf } from './submounts';
 
 // Which mounts would keep a disk in use after the host has unmounted it: those in other mount namespaces, and overlays with a layer on it.
@@ -107,7 +107,6 @@ export async function endangeredProcesses(directory: string): Promise<string[]> 
 
 /** Whether a process is of a service that the cluster stops. Our agents and Pacemaker each give those a drop-in. */
 function isStoppedFirst(pid: number): boolean {
-  const groups = attempt(() => readLocalFile(`/proc/${pid}/cgroup`)) ?? '';
-  const unit = /:\/system\.slice\/.*?([^/]+\.service)/.exec(groups)?.[1];
-  return [ownDropIns.runtime, '50-pacemaker.conf'].some((name) => existsSync(`/run/systemd/system/${unit}.d/${name}`));
+  const directory = `/run/systemd/system/${unitOf(pid)}.service.d`;
+  return [ownDropIns.runtime, '50-pacemaker.conf'].some((name) => existsSync(join(directory, name)));
 }

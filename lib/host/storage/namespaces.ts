@@ -1,7 +1,6 @@
-import { readlinkSync } from 'node:fs';
 import { attempt } from '../../ocf/failure';
 import { namesIn, readLocalFile } from '../files/local-file';
-import { allProcesses, openFiles } from '../programs/processes';
+import { allProcesses, openFiles, procLink } from '../programs/processes';
 import { run } from '../programs/run';
 import { type Mount, parseMounts, readMounts } from './mounts';
 
@@ -23,8 +22,8 @@ export interface Namespace {
 export async function otherNamespaces(): Promise<Namespace[]> {
   const found = new Map<string, Namespace>();
   const ours = procLink('self/ns/mnt');
-  const note = (id: string, route: Route) => {
-    if (!/^mnt:\[\d+\]$/.test(id) || id === ours) return undefined;
+  const note = (id: string | undefined, route: Route) => {
+    if (!id || !/^mnt:\[\d+\]$/.test(id) || id === ours) return undefined;
     if (!found.has(id)) found.set(id, { route, pids: [], pins: [], mounts: [] });
     return found.get(id);
   };
@@ -49,11 +48,6 @@ export async function otherNamespaces(): Promise<Namespace[]> {
     notePins(namespace.route, namespace.mounts, namespace.pids);
   }
   return [...found.values()];
-}
-
-/** The target of a link in /proc; empty if its process has ended. */
-export function procLink(name: string): string {
-  return attempt(() => readlinkSync(`/proc/${name}`)) ?? '';
 }
 
 /** The thread, as a path in /proc, by which a route enters its namespace; undefined if that has no process. */
