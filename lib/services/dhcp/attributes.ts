@@ -4,7 +4,6 @@ import type { VirtualAddress } from '../../host/network/virtual-address';
 import { wordsOf } from '../../ocf/parameters';
 import { isSet, type Row } from '../../xcat/client';
 import { type Host, hostNaming, type ResolvedNames } from '../../xcat/references/host-naming';
-import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { enabledRows, siteValue, type TableRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains, xcatmasterKeyword } from '../../xcat/tables';
 import {
@@ -82,17 +81,6 @@ export function wrongGateways(tables: TableRows, { virtual, forwards }: Placemen
   return enabledRows(tables, 'networks').flatMap((row) => {
     const address = virtual.find(({ ip }) => networkContains(row, ip));
     return address && row.gateway === xcatmasterKeyword ? changed(row, 'gateway', address.ip) : [];
-  });
-}
-
-/** The interface attributes with entries for a former address or name of the management node. */
-export function renamedInterfaceHosts(tables: TableRows, former: ServerReplacements): AttributeChange[] {
-  return interfaceAttributes.flatMap((attribute) => {
-    const renamed = siteSetting(tables, attribute).replace(
-      /[\w.-]+(?=[^;|]*\|)/g,
-      (host) => former.get(host.toLowerCase()) ?? host,
-    );
-    return changedInSite(tables, attribute, renamed);
   });
 }
 

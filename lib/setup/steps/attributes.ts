@@ -29,12 +29,7 @@ import {
   type Step,
   StepPlan,
 } from '../../runner/step';
-import {
-  renamedInterfaceHosts,
-  withoutVirtualAddresses,
-  wrongGateways,
-  wrongInterfaces,
-} from '../../services/dhcp/attributes';
+import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
 import { forwardsPackets, readPlacement } from '../../services/dhcp/placement';
 import { ignoreInCopies } from '../../transfer/switch/listing';
 import { attachedSet } from '../../xcat/attached';
@@ -44,7 +39,7 @@ import { type Addressing, formerReplacements, singleHostAddressing } from '../..
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
 import { corrections, readServerTables, type TableReader, uncorrectable } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
-import { type TableRows, withChanges } from '../../xcat/references/rows';
+import { renamedInterfaceHosts, type TableRows, withChanges } from '../../xcat/references/rows';
 import { serviceNodeRange } from '../../xcat/references/service-nodes';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import type { AttributeChange } from '../../xcat/tables';

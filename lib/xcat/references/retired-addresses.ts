@@ -5,7 +5,7 @@ import { type Addressing, namesOf, type PairNetwork } from './addressing';
 import { corrections } from './corrections';
 import { nodesOf } from './defaults';
 import type { ServerReplacements } from './replace-servers';
-import { enabledRows, exchangedAttributes, type TableRows, withChanges } from './rows';
+import { exchangedAttributes, renamedInterfaceHosts, type TableRows, withChanges } from './rows';
 
 /** What takes the place of retired virtual addresses and their names. */
 export interface Succession {
@@ -50,7 +50,9 @@ export function retirementChanges(
   const cell = ({ table, object, attribute }: AttributeChange) => `${table} ${object} ${attribute}`;
   const cells = new Set(named.map(cell));
   const all = corrections(tables, { ...addressing, stranded: [...addressing.stranded, ...stranded] }, first);
-  return [...interfaceChanges(tables, exchange, addressing.master), ...all.filter((change) => cells.has(cell(change)))];
+  // An entry such as `10.1.0.100|eth1` stands for the active node, as one with the main address does.
+  const toMaster = new Map([...exchange.keys()].map((word) => [word, addressing.master]));
+  return [...renamedInterfaceHosts(tables, toMaster), ...all.filter((change) => cells.has(cell(change)))];
 }
 
 /** Empties a stranded xcatmaster, unless a node would then inherit another one from a group. */
@@ -67,13 +69,4 @@ function withDefaultMasters(
   const masters = (rows: TableRows) => nodesOf(rows, addressing).map(({ attribute }) => attribute('xcatmaster'));
   const after = masters(withChanges(tables, emptied));
   return masters(tables).some((master, at) => isStranded(master) && after[at] !== '') ? changes : emptied;
-}
-
-/** An entry such as `10.1.0.100|eth1` stands for the active node, as one with the main address does. */
-function interfaceChanges(tables: TableRows, exchange: ServerReplacements, master: string): AttributeChange[] {
-  return enabledRows(tables, 'site').flatMap(({ key: attribute = '', value: found = '' }) => {
-    if (!/^(dhcp|dns)interfaces$/.test(attribute)) return [];
-    const wanted = found.replace(/[\w.-]+(?=[^;|]*\|)/g, (host) => (exchange.has(host.toLowerCase()) ? master : host));
-    return wanted === found ? [] : [{ table: 'site', object: '', attribute, found, wanted }];
-  });
 }

@@ -61,6 +61,15 @@ function exchangedInRow(
   });
 }
 
+/** The changes of site.dhcpinterfaces and site.dnsinterfaces that replace the hosts of entries such as `mn1|eth1`. */
+export function renamedInterfaceHosts(tables: TableRows, exchange: ServerReplacements): AttributeChange[] {
+  return ['dhcpinterfaces', 'dnsinterfaces'].flatMap((attribute) => {
+    const found = siteValue(tables, attribute) ?? '';
+    const wanted = found.replace(/[\w.-]+(?=[^;|]*\|)/g, (host) => exchange.get(host.toLowerCase()) ?? host);
+    return wanted === found ? [] : [{ table: 'site', object: '', attribute, found, wanted }];
+  });
+}
+
 /** xCAT computes such a value from the name of the node: |PATTERN|RESULT|, |RESULT| or /PATTERN/RESULT/. */
 export function isExpression(value: string): boolean {
   return /^\|.*\|$|^\/[^/]*\/[^/]*\/$/s.test(value);

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { withHostRenamed } from '../../../../lib/host/names/hosts-file';
-import { renamedInterfaceHosts } from '../../../../lib/services/dhcp/attributes';
 import { formerReplacements } from '../../../../lib/xcat/references/addressing';
+import { renamedInterfaceHosts } from '../../../../lib/xcat/references/rows';
 
 const from = { ip: '10.0.0.10', hostname: 'xcatmn' };
 const to = { ip: '10.0.0.20', hostname: 'head' };
