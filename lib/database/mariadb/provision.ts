@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
-import { namesIn, readLocalFile } from '../../host/files/local-file';
+import { filesIn, readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { familyOf, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import { failureCause, run } from '../../host/programs/run';
@@ -135,10 +135,7 @@ function settingsAreShared(): boolean {
 
 /** Returns the bind-address from /etc/my.cnf and /etc/my.cnf.d. On SUSE the directory is read last. */
 function configuredAddress(): string | undefined {
-  const directory = '/etc/my.cnf.d';
-  const all = namesIn(directory);
-  const names = all.filter((name) => name.endsWith('.cnf')).sort();
-  const files = ['/etc/my.cnf', ...names.map((name) => join(directory, name))];
+  const files = ['/etc/my.cnf', ...filesIn('/etc/my.cnf.d', /\.cnf$/)];
   const text = files.map((file) => readLocalFile(file) ?? '').join('\n');
   return [...text.matchAll(/^\s*bind[-_]address\s*=\s*(\S+)/gm)].at(-1)?.[1];
 }
