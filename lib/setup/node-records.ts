@@ -1,6 +1,6 @@
 import { Deadline } from '../ocf/deadline';
 import { reportPath } from '../shared-data/flush-report';
-import { heartbeatPath } from '../shared-data/owner-record';
+import { heartbeatPath } from '../shared-data/owner';
 import { removeRecord } from '../transfer/copy';
 import { type NodeRecord, nodeRecordFile } from '../xcat/records/node-record';
 

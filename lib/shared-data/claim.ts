@@ -8,8 +8,7 @@ import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { clusterGuarantees } from '../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
-import { type Claimant, nextHeartbeat, readOwner } from './owner';
-import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
+import { type Claimant, heartbeatPath, nextHeartbeat, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
 import { type DiskSpace, drawOnReserve, measureSpace } from './reserve';
 import { awaitOwnerStopped, proofOwnerStopped, requireSilentOwnerStopped } from './takeover-proof';
 

@@ -10,7 +10,7 @@ import { requestFencing, withdrawFencingRequest } from '../pacemaker/fencing/ter
 import { pacemakerRuns } from '../pacemaker/installation';
 import { recordsDirectory } from '../xcat/layout';
 import { flushReportsOf, reportsHanging } from './flush-report';
-import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner-record';
+import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner';
 
 // Taking the data over from an owner that has not released it, and may still have writes in its kernel (flush-report.ts). This needs proof
 // that the node was fenced, has rebooted, or has reported a flush. Without proof, Pacemaker is asked to fence it.

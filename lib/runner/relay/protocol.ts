@@ -15,7 +15,7 @@ import {
 } from '../../host/files/shape';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
 import type { HostKeys } from '../../services/ssh';
-import type { OwnerRecord } from '../../shared-data/owner-record';
+import type { OwnerRecord } from '../../shared-data/owner';
 import type { SiteTable } from '../../xcat/client';
 import { databaseEngines } from '../../xcat/layout';
 import { manifestShape, nodeRecordShape, originShape } from '../../xcat/records/shapes';
