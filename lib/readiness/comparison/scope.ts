@@ -10,9 +10,8 @@ import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { currentAttachments } from '../../xcat/attached';
 import { readTable } from '../../xcat/client';
 import { synclistSources } from '../../xcat/files/synclist';
-import { siteValues } from '../../xcat/files/table-files';
 import { policyUsers } from '../../xcat/files/users';
-import { enabledRows, readSeveralTables, type TableRows } from '../../xcat/references/rows';
+import { enabledRows, readSeveralTables, siteValues, type TableRows } from '../../xcat/references/rows';
 import { type ManagedAddresses, managedAddresses } from '../managed-addresses';
 
 /** What only the active node can find out. The others take it from its listing, and keep it while no node is active. */

@@ -6,8 +6,9 @@ import { decodeText, readSmallFile, textLines } from '../../host/files/text-file
 import { attempt, messageOf } from '../../ocf/failure';
 import type { Row } from '../client';
 import type { TableRows } from '../references/rows';
+import { siteValues } from '../references/rows';
 import { synclistSources, withVariables } from './synclist';
-import { type FileKind, type NamedFile, siteDirectories, siteValues, tableFiles } from './table-files';
+import { type FileKind, type NamedFile, siteDirectories, tableFiles } from './table-files';
 
 /** For a node without an image, xCAT looks for these below /install/custom by the name of the node's profile. */
 const defaultKinds: Readonly<Record<string, FileKind>> = {

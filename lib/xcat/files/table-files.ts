@@ -4,7 +4,7 @@ import { isNetworkMount, type Mount, mountOf, pathBehindLinks, readMounts } from
 import { isPseudo } from '../../host/storage/submounts';
 import { type Row, siteOf } from '../client';
 import { pathsIn } from '../data-paths';
-import { enabledRows, readSeveralTables, type TableRows } from '../references/rows';
+import { enabledRows, readSeveralTables, siteValues, type TableRows } from '../references/rows';
 import { withVariables } from './synclist';
 
 // The files and directories of the management node that xCAT's tables name.
@@ -94,10 +94,6 @@ export type SiteDirectories = Readonly<Record<'install' | 'tftp', string>>;
 export function siteDirectories(tables: TableRows): SiteDirectories {
   const { installDirectory = '/install', tftpDirectory = '/tftpboot' } = siteOf(tables.site ?? []);
   return { install: installDirectory, tftp: tftpDirectory };
-}
-
-export function siteValues(tables: TableRows): Row {
-  return Object.fromEntries(enabledRows(tables, 'site').map(({ key = '', value = '' }) => [key, value]));
 }
 
 /** The paths in the tables. Those of disabled rows are not required. Of the rows that have the same value, only the first is named. */

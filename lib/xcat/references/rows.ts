@@ -28,15 +28,18 @@ export function enabledRows(tables: TableRows, table: string): Row[] {
   return (tables[table] ?? []).filter(isEnabled);
 }
 
+export function siteValues(tables: TableRows): Row {
+  return Object.fromEntries(enabledRows(tables, 'site').map(({ key = '', value = '' }) => [key, value]));
+}
+
 export function siteValue(tables: TableRows, key: string): string | undefined {
   return enabledRows(tables, 'site').find((row) => row.key === key)?.value;
 }
 
 /** The values in which `exchange` replaces a server. */
 export function exchangedAttributes(tables: TableRows, exchange: ServerReplacements): AttributeChange[] {
-  const site = Object.fromEntries(enabledRows(tables, 'site').map(({ key = '', value = '' }) => [key, value]));
   return [
-    ...exchangedInRow('site', '', site, siteColumns, exchange),
+    ...exchangedInRow('site', '', siteValues(tables), siteColumns, exchange),
     ...Object.entries(serverColumns).flatMap(([table, { key, ...places }]) =>
       enabledRows(tables, table).flatMap((row) => exchangedInRow(table, row[key] ?? '', row, places, exchange)),
     ),
