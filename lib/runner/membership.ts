@@ -1,6 +1,30 @@
-import type { SetupContext } from './step';
+import type { RemovalContext, SetupContext } from './step';
 
-// Which nodes have been set up, and where the group may therefore run.
+// Where this node and the others stand in the pair: which are set up, which is active, and where the group may therefore run.
+
+/** Whether this node is the management node now: its services belong to the cluster. */
+export function isActiveHere({ activeOn, node }: SetupContext): boolean {
+  return activeOn === node;
+}
+
+/** Whether this host was the site's management node before the set-up, and another one keeps xCAT now. */
+export function isSuperseded({ journal, takesData }: RemovalContext): boolean {
+  return !takesData && journal.pastMemo('data') !== undefined;
+}
+
+/** Whether no set-up has been completed on this host yet. Unlike `isNew`, that holds throughout an interrupted run. */
+export function isNewHost({ journal }: Pick<SetupContext, 'journal'>): boolean {
+  return journal.pastMemo('join') === undefined;
+}
+
+/**
+ * Whether this node must still act as the management node for the set-up. That is true only on the first node and until the step
+ * "deactivate", after which no xCAT runs here. A joining node never does: the attributes and policy are already in the shared data, and the
+ * address may be in use elsewhere.
+ */
+export function needsActivation({ mode, journal }: SetupContext): boolean {
+  return mode === 'create' && journal.entry('deactivate') === undefined;
+}
 
 /** The nodes that are to be set up, and have not been; this node counts as joined. */
 export function notJoined({ nodes, clusterNodes, records, node }: SetupContext): string[] {

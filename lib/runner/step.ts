@@ -221,30 +221,6 @@ export function plannedAddresses({ address, hostname, extraVips }: SetupContext)
   return [{ ...address, hostname }, ...extraVips] as const;
 }
 
-/** Whether this node is the management node now: its services belong to the cluster. */
-export function isActiveHere({ activeOn, node }: SetupContext): boolean {
-  return activeOn === node;
-}
-
-/** Whether this host was the site's management node before the set-up, and another one keeps xCAT now. */
-export function isSuperseded({ journal, takesData }: RemovalContext): boolean {
-  return !takesData && journal.pastMemo('data') !== undefined;
-}
-
-/** Whether no set-up has been completed on this host yet. Unlike `isNew`, that holds throughout an interrupted run. */
-export function isNewHost({ journal }: Pick<SetupContext, 'journal'>): boolean {
-  return journal.pastMemo('join') === undefined;
-}
-
-/**
- * Whether this node must still act as the management node for the set-up. That is true only on the first node and until the step
- * "deactivate", after which no xCAT runs here. A joining node never does: the attributes and policy are already in the shared data, and the
- * address may be in use elsewhere.
- */
-export function needsActivation({ mode, journal }: SetupContext): boolean {
-  return mode === 'create' && journal.entry('deactivate') === undefined;
-}
-
 /** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */
 export interface Preliminary {
   readonly id: string;

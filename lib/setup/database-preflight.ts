@@ -6,8 +6,9 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
+import { isActiveHere } from '../runner/membership';
 import { Refusal } from '../runner/refusal';
-import { isActiveHere, type SetupContext, type StepRun } from '../runner/step';
+import type { SetupContext, StepRun } from '../runner/step';
 import type { DatabaseEngine } from '../xcat/layout';
 
 const queryLimitMs = 60_000;

@@ -69,12 +69,13 @@ import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } fro
 import { findResource } from '../pacemaker/cib';
 import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { firewallWarnings } from '../readiness/firewall';
+import { isNewHost } from '../runner/membership';
 import { OwnerLease } from '../runner/owner-lease';
 import { Refusal, XcatMissing } from '../runner/refusal';
 import { relayedView } from '../runner/relay/active-node';
 import type { RelayedView } from '../runner/relay/protocol';
 import type { Waiting } from '../runner/reporter';
-import { isNewHost, type Preliminary, type SetupContext } from '../runner/step';
+import type { Preliminary, SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';

@@ -11,7 +11,8 @@ import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { findResource, parseCib, primitives } from '../../pacemaker/cib';
-import { needsActivation, type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { needsActivation } from '../../runner/membership';
+import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { attachedSet } from '../../xcat/attached';
 
 // If the hosts are still set up, the cluster configuration is kept, and the group is only stopped during the restore.

@@ -1,6 +1,7 @@
 import { features } from '../../features/features';
 import type { StepId } from '../../journal/journal';
-import { needsActivation, type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { needsActivation } from '../../runner/membership';
+import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { isDataUsed, overwriteProblem } from '../../runner/used-data';
 import { plan } from '../../setup/plan';
 import type { PlanOf } from '../../setup/setup';

@@ -8,15 +8,8 @@ import { Deadline } from '../../ocf/deadline';
 import { savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { readdressRunning } from '../../readdressing/service-files';
-import { outdatedText } from '../../runner/membership';
-import {
-  type ExtraVip,
-  isActiveHere,
-  needsActivation,
-  type SetupContext,
-  type Step,
-  StepPlan,
-} from '../../runner/step';
+import { isActiveHere, needsActivation, outdatedText } from '../../runner/membership';
+import { type ExtraVip, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { replacementsAmong } from '../../services/data/peer-addresses';
 import { vipState } from '../../vip/state';
 import { attachedSet } from '../../xcat/attached';

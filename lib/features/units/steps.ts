@@ -12,15 +12,8 @@ import { Journal } from '../../journal/journal';
 import { savedProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import {
-  isActiveHere,
-  isSuperseded,
-  type RemovalContext,
-  type RemovalStep,
-  type SetupContext,
-  type Step,
-  StepPlan,
-} from '../../runner/step';
+import { isActiveHere, isSuperseded } from '../../runner/membership';
+import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 
 const lookMs = 60_000;
 /** systemd's own default limit for a start or stop is 90 s. */

@@ -16,16 +16,8 @@ import { networkServices, restartTftp, startXcatd, stopServices } from '../../lo
 import { Deadline } from '../../ocf/deadline';
 import { hostsRecord } from '../../role-state/hosts-entries';
 import { keysRecord } from '../../role-state/root-keys';
-import { staysStopped } from '../../runner/membership';
-import {
-  isActiveHere,
-  needsActivation,
-  type RemovalContext,
-  type RemovalStep,
-  type SetupContext,
-  type Step,
-  StepPlan,
-} from '../../runner/step';
+import { isActiveHere, needsActivation, staysStopped } from '../../runner/membership';
+import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { claimant, releaseOwnership } from '../../shared-data/owner';
 import { mergeIntoShared } from '../../transfer/switch/covered';
 import { patienceMs, requireNoWriters } from '../../transfer/switch/writers';

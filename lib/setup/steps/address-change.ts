@@ -30,7 +30,8 @@ import {
 } from '../../readdressing/service-files';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite, saveSite } from '../../role-state/saved-site';
-import { isActiveHere, type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
+import { isActiveHere } from '../../runner/membership';
+import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { reloadConserverIfChanged } from '../../services/consoles';
 import { readdressedConserver } from '../../services/data/console-conf';
 import { recordsNamingHosts } from '../../services/dns/host-records';

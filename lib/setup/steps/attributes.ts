@@ -19,9 +19,8 @@ import {
   runningNodeLines,
   undoCorrections,
 } from '../../readdressing/tables';
+import { isActiveHere, needsActivation } from '../../runner/membership';
 import {
-  isActiveHere,
-  needsActivation,
   plannedAddresses,
   type RemovalContext,
   type RemovalStep,

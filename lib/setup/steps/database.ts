@@ -7,9 +7,8 @@ import { readLocalFile } from '../../host/files/local-file';
 import { databaseClients } from '../../inspection/facts/database';
 import { startXcatd, stopXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
+import { isActiveHere, needsActivation } from '../../runner/membership';
 import {
-  isActiveHere,
-  needsActivation,
   plannedAddresses,
   type RemovalContext,
   type SetupContext,

@@ -7,8 +7,9 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, clusterProperty, findResource, isTrue, valuesOf } from '../../pacemaker/cib';
+import { isActiveHere, isNewHost } from '../../runner/membership';
 import { askActiveNode } from '../../runner/relay/active-node';
-import { isActiveHere, isNewHost, type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 
 const lookMs = 15_000;
 const probeMs = 120_000;

@@ -6,8 +6,8 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { isUnstarted } from '../../runner/membership';
-import { isNewHost, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { isNewHost, isUnstarted } from '../../runner/membership';
+import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 
 const lookMs = 60_000;
 const probeMs = 120_000;

@@ -20,15 +20,8 @@ import {
 } from '../../readdressing/service-files';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
-import {
-  isActiveHere,
-  needsActivation,
-  plannedAddresses,
-  type SetupContext,
-  type Step,
-  StepPlan,
-  type StepRun,
-} from '../../runner/step';
+import { isActiveHere, needsActivation } from '../../runner/membership';
+import { plannedAddresses, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
 import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';

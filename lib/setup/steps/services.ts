@@ -39,10 +39,8 @@ import { type Log, noLog } from '../../ocf/log';
 import { mentionsPlan, runningConfigurations } from '../../readdressing/service-files';
 import { roleStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
+import { isActiveHere, isSuperseded, needsActivation } from '../../runner/membership';
 import {
-  isActiveHere,
-  isSuperseded,
-  needsActivation,
   type RemovalContext,
   type RemovalStep,
   type SetupContext,

@@ -3,14 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { roleStateIn } from '../../role-state/role-state';
-import {
-  isActiveHere,
-  plannedAddresses,
-  type RemovalStep,
-  type SetupContext,
-  type Step,
-  StepPlan,
-} from '../../runner/step';
+import { isActiveHere } from '../../runner/membership';
+import { plannedAddresses, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import {
   type HostKeys,
   installedSshFiles,

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Journal } from '../../../lib/journal/journal';
-import { allowedNodes, notJoined } from '../../../lib/runner/membership';
-import { needsActivation } from '../../../lib/runner/step';
+import { allowedNodes, needsActivation, notJoined } from '../../../lib/runner/membership';
 import { plan, removalPlan } from '../../../lib/setup/plan';
 import { options, record, sampleContext } from './samples';
 
