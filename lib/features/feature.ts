@@ -46,13 +46,17 @@ export interface StorageFeature {
   /** Examines the fence-peer handlers that a takeover would call, also those of the site's own storage. */
   examineHandlers(options: SetupOptions, cluster: Cluster, deadline: Deadline): Promise<HandlerReview>;
   /** Returns undefined unless the feature is requested. @throws Refusal, also if it is not requested but must be. */
-  examine(survey: {
-    readonly options: SetupOptions;
-    readonly cluster: Cluster;
-    readonly earlier: Journal | undefined;
-    readonly relayed: RelayedView | undefined;
-    readonly deadline: Deadline;
-  }): Promise<ProvidedStorage | undefined>;
+  examine(survey: StorageSurvey): Promise<ProvidedStorage | undefined>;
+}
+
+export interface StorageSurvey {
+  readonly options: SetupOptions;
+  readonly cluster: Cluster;
+  /** This node's journal, if it has one. */
+  readonly earlier: Journal | undefined;
+  /** The answer of the active node, if it has given one. */
+  readonly relayed: RelayedView | undefined;
+  readonly deadline: Deadline;
 }
 
 export interface HandlerReview {
@@ -74,8 +78,8 @@ export interface ProvidedStorage {
   readonly expected: Partial<StorageFacts>;
   /** The problem to report if the directory holds no data set. */
   readonly emptyProblem: string | undefined;
-  /** `earlier` is this node's journal, if it has one. @throws Refusal. */
-  preliminaryStep(earlier: Journal | undefined, log: Log): Promise<Preliminary>;
+  /** @throws Refusal. */
+  preliminaryStep(log: Log): Promise<Preliminary>;
 }
 
 /** The message for the value `text` of an option, if there is a `problem` with it. */

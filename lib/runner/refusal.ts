@@ -1,4 +1,4 @@
-import type { Finding } from '../findings/finding';
+import { type Finding, isProblem } from '../findings/finding';
 import { findingMessage } from '../findings/render';
 
 /** The set-up cannot begin: nothing was changed. Each problem says what is wrong and what to do. */
@@ -11,6 +11,12 @@ export class Refusal extends Error {
     this.problems = problems;
     this.name = 'Refusal';
   }
+}
+
+/** @throws Refusal with those findings that are problems. As in mergeFindings, a finding can follow its condition. */
+export function refuseProblems(...findings: readonly (Finding | undefined | false)[]): void {
+  const problems = findings.flatMap((one) => (one && isProblem(one) ? [one] : []));
+  if (problems.length > 0) throw new Refusal(problems);
 }
 
 /** The only problem is that xCAT is not installed on this node. */

@@ -71,7 +71,7 @@ import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { firewallWarnings } from '../readiness/firewall';
 import { isNewHost } from '../runner/membership';
 import { OwnerLease } from '../runner/owner-lease';
-import { Refusal, XcatMissing } from '../runner/refusal';
+import { Refusal, refuseProblems, XcatMissing } from '../runner/refusal';
 import { relayedView } from '../runner/relay/active-node';
 import type { RelayedView } from '../runner/relay/protocol';
 import type { Waiting } from '../runner/reporter';
@@ -87,12 +87,6 @@ import { softwareProblems } from './software-preflight';
 const lookMs = 60_000;
 
 type Site = ReturnType<typeof setupQuestions>;
-
-/** @throws Refusal with those findings that are problems. */
-function refuseProblems(...findings: readonly (Finding | undefined)[]): void {
-  const problems = findings.filter(isProblem);
-  if (problems.length > 0) throw new Refusal(problems);
-}
 
 /** Collects problems, so that one refusal names as many as possible. */
 class Problems {
@@ -158,7 +152,7 @@ export async function preflight(
   problems.add(...(await softwareProblems(options, valueIfKnown(await site.cfgloc()), deadline)));
   if (storage) return admit({ ...host, storage }, log);
   if (problems.any) throw problems.refusal();
-  return provided ? provided.preliminaryStep(earlier, log) : preliminaryFencingStep(options, cluster);
+  return provided ? provided.preliminaryStep(log) : preliminaryFencingStep(options, cluster);
 }
 
 /** Checks what does not depend on the data set. `storage` is undefined if a preliminary step must mount it. @throws XcatMissing; Refusal. */

@@ -40,7 +40,6 @@ const notUsed: Readonly<Record<string, string>> = {
   'lib/xcat/database-servers.ts': 'pg_ctlcluster',
   // Values.
   'lib/cluster/fencing/plan.ts': '-1',
-  'lib/cluster/fencing/levels.ts': '-1',
 };
 
 const ownOptions = Object.values(optionTable).flatMap(({ flags }) => flags.match(/(?<!\w)--?\w[\w-]*/g) ?? []);

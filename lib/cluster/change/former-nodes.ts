@@ -1,11 +1,9 @@
-import { queryCib } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
 import { fenceId, hostsOf, isSameNode } from '../../pacemaker/fencing/devices';
 import { deviceOf, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { groupId } from '../configuration/model';
 import { storageAndParents } from '../state/dependencies';
 import { relatedIds } from '../state/probes';
-import { changeCib, deleteElements } from './draft';
 import { namesAny } from './unregister';
 
 /**
@@ -30,14 +28,4 @@ export function objectsOfFormerNodes(cib: Cib, nodes: readonly string[]): XmlEle
     ...levelElements(cib).filter(({ attributes }) => levels.some(({ id }) => id === attributes.id)),
     ...devices.flatMap((id) => findResource(cib, id) ?? []),
   ];
-}
-
-/**
- * Deletes those objects in one atomic step. Returns the path of the CIB backup, or undefined if there was nothing to delete. @throws
- * Failure `cluster-*`.
- */
-export async function deleteObjectsOfFormerNodes(nodes: readonly string[]): Promise<string | undefined> {
-  const cib = await queryCib();
-  const objects = objectsOfFormerNodes(cib, nodes);
-  return objects.length === 0 ? undefined : changeCib(cib, {}, (draft) => deleteElements(objects, draft.access));
 }

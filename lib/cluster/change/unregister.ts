@@ -16,7 +16,7 @@ import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/
 import { colocationId, groupId, locationPrefix, orderId, pingId, tuningProperties } from '../configuration/model';
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { addedParameters, arbiterResources, levelXml } from '../fencing/edits';
-import { isArbitrated, isGenerated } from '../fencing/levels';
+import { isArbitrated, isGenerated } from '../fencing/plan';
 import { followerIds, furtherPartIds } from '../state/followers';
 import { retiredSharesId } from '../state/retired';
 import { clusterSituation } from '../state/situation';

@@ -8,8 +8,7 @@ import {
   powerOnAttribute,
 } from '../../pacemaker/fencing/devices';
 import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
-import { arbitratedDevices } from '../fencing/levels';
-import { plannedFencing } from '../fencing/plan';
+import { arbitratedDevices, plannedFencing } from '../fencing/plan';
 import type { FenceRequest } from '../fencing/request';
 import { isBesideGroup } from './followers';
 import {

@@ -41,22 +41,18 @@ const secretKey = /pass(wd|word)?$|token$|secret|api_?key$|^community$/i;
 /** Returns the problems with the fencing options, individually and in combination. */
 export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): string[] {
   const problems = fences.flatMap((text) => {
-    const problem = fenceProblem(text);
+    const parsed = parseFence(text);
     // Not the whole text: there may be a password in it.
-    return problem ? [`--fence "${printable(text.split(':')[0] ?? '')}" ${problem}`] : [];
+    return typeof parsed === 'string' ? [`--fence "${printable(text.split(':')[0] ?? '')}" ${parsed}`] : [];
   });
-  const together = secondDeviceProblem(fences);
-  if (together) problems.push(`--fence ${together}`);
+  const nodes = fences.map((text) => text.split('=')[0] ?? '');
+  const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
+  if (twice !== undefined)
+    problems.push(`--fence names two devices for ${twice}: configure a second fencing level with crm or pcs`);
   const given = [...(fences.length > 0 ? ['--fence'] : []), ...(sbd ? ['--sbd'] : [])];
   if (given.length > 0 && fencing === false)
     problems.push(`${given[0]} and --no-fencing contradict each other: give one of them`);
   return problems;
-}
-
-/** Returns the syntax error in a --fence value, if any. */
-export function fenceProblem(text: string): string | undefined {
-  const parsed = parseFence(text);
-  return typeof parsed === 'string' ? parsed : undefined;
 }
 
 /**
@@ -129,15 +125,6 @@ function parseFence(text: string): FenceRequest | string {
 function pairsOf(text: string): string[] {
   const pair = /(?:^|,)\s*([^=,]*=(?:"[^"]*"|'[^']*')(?=,|$)|(?:\\,|[^,])*)/g;
   return [...text.matchAll(pair)].map(([, found = '']) => found);
-}
-
-/** Returns an error message if two devices are given for the same node. */
-export function secondDeviceProblem(texts: readonly string[]): string | undefined {
-  const nodes = texts.map((text) => text.split('=')[0] ?? '');
-  const twice = nodes.find((node, index) => nodes.indexOf(node) !== index);
-  return twice === undefined
-    ? undefined
-    : `names two devices for ${twice}: configure a second fencing level with crm or pcs`;
 }
 
 function secretFrom(file: string): string {

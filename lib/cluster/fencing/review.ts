@@ -13,8 +13,7 @@ import { render } from '../configuration/render';
 import type { GroupOptions } from '../configuration/resources';
 import { bannedNodes, registeredParameters } from '../state/group';
 import { fencingGap, unusedDevices } from './gaps';
-import { isArbitrated } from './levels';
-import { plannedFencing } from './plan';
+import { isArbitrated, plannedFencing } from './plan';
 import { exposedSecretWarnings, type FenceOptions, type FenceRequest, strippedValueWarnings } from './request';
 import { inspectDevice, inspectDevices } from './traits';
 

@@ -20,15 +20,14 @@ import type { Cluster } from '../../inspection/facts/cluster';
 import { crmHandlers, replicationFacts } from '../../inspection/facts/replication';
 import { drbdPackages } from '../../inspection/rules/drbd-packages';
 import { promotionObstacles, waitFinding } from '../../inspection/rules/fence-peer';
-import type { Journal } from '../../journal/journal';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
 import { findResource, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { Refusal } from '../../runner/refusal';
+import { Refusal, refuseProblems } from '../../runner/refusal';
 import type { SetupContext } from '../../runner/step';
 import { localSet } from '../../xcat/records/local-set';
-import type { HandlerReview } from '../feature';
+import type { HandlerReview, StorageSurvey } from '../feature';
 import {
   conflictProblem,
   type DrbdPart,
@@ -58,9 +57,6 @@ export interface DrbdContext extends SetupContext {
   readonly drbd?: DrbdSetup | undefined;
 }
 
-/** The part of that context that is known before the shared directory is mounted. */
-export type DiskContext = Pick<DrbdContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
-
 /** What the step "drbd" records in the journal. */
 export interface DrbdMemo {
   readonly set: string;
@@ -75,35 +71,22 @@ export interface DrbdMemo {
 
 const firstPort = 7788;
 
-/** As in mergeFindings, a finding can follow its condition. */
-function refuse(...findings: readonly (Finding | undefined | false)[]): void {
-  const problems = findings.flatMap((one) => one || []);
-  if (problems.length > 0) throw new Refusal(problems);
-}
-
-/**
- * Checks --drbd and returns what has to be set up, or undefined without that option. `interrupted` is the journal of the run being resumed.
- * `activeFile` is the active node's resource file, if that node has answered. @throws Refusal; Error.
- */
-export async function resolveDrbd(
-  options: SetupOptions,
-  cluster: Cluster,
-  interrupted: Journal | undefined,
-  deadline: Deadline,
-  activeFile?: string,
-) {
+/** Checks --drbd and returns what has to be set up, or undefined without that option. @throws Refusal; Error. */
+export async function resolveDrbd({ options, cluster, earlier, relayed, deadline }: StorageSurvey) {
+  const interrupted = earlier?.unfinished ? earlier : undefined;
   const { cib, node } = cluster;
   const stored = readDrbdRecord(cib);
   const isRegistered = registeredParameters(cib) !== undefined || findResource(cib, drbdCloneId) !== undefined;
   const given = options.drbd;
   if (given === undefined) {
-    if (stored && !isRegistered) refuse(problem(`${stored.first} was set up with --drbd`, 'give --drbd on both nodes'));
+    if (stored && !isRegistered)
+      refuseProblems(problem(`${stored.first} was set up with --drbd`, 'give --drbd on both nodes'));
     return undefined;
   }
   const memo = interrupted?.entry('drbd')?.memo as DrbdMemo | undefined;
   const hasFormatted = memo?.isFormatted;
   const candidate = { node, ownSet: localSet(), begunSet: interrupted?.set, hasFormatted, isRegistered };
-  refuse(partProblem(stored, candidate));
+  refuseProblems(partProblem(stored, candidate));
   const part = drbdPart(stored, candidate);
   const disk = blockDevice(given);
   if (!disk) throw new Refusal([`--drbd ${given} is not a block device on this node: see lsblk`]);
@@ -117,9 +100,9 @@ export async function resolveDrbd(
     ? await recordWithThisHost(stored, options, cluster, held)
     : (stored ?? (await newRecord(options, cluster, disk, others, interrupted?.set ?? randomUUID())));
   const changesPeer = isNewHost && !isDeepStrictEqual(record.hosts, stored.hosts);
-  if (isNewHost) refuse(noPlaceProblem(record.hosts, node));
-  if (changesPeer && activeFile === undefined)
-    refuse(
+  if (isNewHost) refuseProblems(noPlaceProblem(record.hosts, node));
+  if (changesPeer && relayed?.drbdFile === undefined)
+    refuseProblems(
       problem(
         `the other node's DRBD has to learn the name and address of ${node}`,
         'start the management node there first',
@@ -132,7 +115,7 @@ export async function resolveDrbd(
   const state = await drbdState(drbdResource, deadline);
   if (!isOurs && (own || state || existsSync(resourceFile))) {
     const advice = 'remove it, or register its file system in the cluster and give --after instead of --drbd';
-    refuse(problem(`this node has a DRBD resource ${drbdResource} or a file ${resourceFile} already`, advice));
+    refuseProblems(problem(`this node has a DRBD resource ${drbdResource} or a file ${resourceFile} already`, advice));
   }
   const isConfigured = own?.disks.some((path) => leadsTo(path, disk)) ?? false;
   const isAttached = state !== undefined && state.disk !== 'Diskless';
@@ -140,7 +123,7 @@ export async function resolveDrbd(
   const isBlank = content?.isBlank ?? false;
   const nodes = options.nodes ?? (stored ? nodesOf(record) : cluster.clusterNodes);
   const ownAddresses = held.map(({ ip }) => ip);
-  refuse(
+  refuseProblems(
     isAttached && !isConfigured ? otherDiskProblem(given, own) : content?.problem,
     isBlank && sizeProblem(given, disk, stored),
     isBlank &&
@@ -175,7 +158,7 @@ export async function resolveDrbd(
     /** This host replaces one with a different name or address, which is still in the other node's resource file. */
     changesPeer,
     /** The resource file of the active node, with the site's changes, where this node needs one. */
-    activeFile,
+    activeFile: relayed?.drbdFile,
     /** This is the first node, and it has not made the file system yet. */
     needsFormat: part === 'first' && !hasFormatted,
   };
@@ -239,7 +222,7 @@ export async function examineDisk(
 async function installedMajor(fstype: string, deadline: Deadline): Promise<number> {
   const version = await moduleVersion(deadline);
   const major = Number.parseInt(version ?? '8', 10);
-  refuse(
+  refuseProblems(
     version === undefined &&
       problem('the running kernel has no module drbd', `install the package ${drbdPackages().module}`),
     ...missingPrograms(major, fstype).map(({ program, from }) =>

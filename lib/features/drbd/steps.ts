@@ -11,12 +11,10 @@ import { bytesText } from '../../host/storage/directory';
 import { type DrbdState, drbdVersion } from '../../host/storage/drbd';
 import { fenceHandlers } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
-import type { Cluster } from '../../inspection/facts/cluster';
 import { Journal } from '../../journal/journal';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { SetupOptions } from '../../options';
 import { queryCib, runToolOk, thisNode } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
 import { OwnerLease } from '../../runner/owner-lease';
@@ -27,17 +25,10 @@ import { checkPlan, performSteps, undoSteps } from '../../runner/runner';
 import { type Preliminary, type RemovalStep, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSet } from '../../xcat/records/local-set';
+import type { StorageSurvey } from '../feature';
 import { demote, drbdadm, localDrbdState, promoteAlone, takeDown } from './control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';
-import {
-  type DiskContext,
-  type DrbdContext,
-  type DrbdMemo,
-  type DrbdSetup,
-  examineDisk,
-  isMounted,
-  nodesOf,
-} from './preflight';
+import { type DrbdContext, type DrbdMemo, type DrbdSetup, examineDisk, isMounted, nodesOf } from './preflight';
 import { claimDrbd, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
 import {
   type DrbdHost,
@@ -60,6 +51,8 @@ const stopMs = 600_000;
 const diskMs = 3600_000;
 const label = 'xcatha';
 
+/** The part of the context that is known before the shared directory is mounted. */
+type DiskContext = Pick<DrbdContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
 type DrbdWork = StepRun<DrbdMemo, DiskContext>;
 
 function setupOf({ drbd: setup }: DiskContext): DrbdSetup {
@@ -346,14 +339,10 @@ export const removeDrbd: RemovalStep = {
 
 const diskNotice = 'the DRBD disk keeps its copy of the data: erase it once you no longer need that';
 
-/** Returns the step "drbd" as a preliminary step. `earlier` is this node's journal, if it has one. @throws Refusal. */
-export async function preliminaryDrbdStep(
-  options: SetupOptions,
-  { node }: Cluster,
-  setup: DrbdSetup,
-  earlier: Journal | undefined,
-  log: Log,
-): Promise<Preliminary> {
+/** Returns the step "drbd" as a preliminary step. @throws Refusal. */
+export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageSurvey, log: Log): Promise<Preliminary> {
+  const { options, earlier } = survey;
+  const { node } = survey.cluster;
   const { directory } = options;
   const former = localSet() === undefined ? undefined : earlier;
   // The other options cannot be compared with the data set from here, so a node that is set up keeps the ones that it has.

@@ -1,6 +1,4 @@
-import type { Cluster } from '../../inspection/facts/cluster';
-import type { SetupOptions } from '../../options';
-import type { ProvidedStorage, StorageFeature } from '../feature';
+import type { ProvidedStorage, StorageFeature, StorageSurvey } from '../feature';
 import { type DrbdContext, type DrbdSetup, examineHandlers, isMounted, nodesOf, resolveDrbd } from './preflight';
 import { drbdClone } from './resources';
 import { drbd, preliminaryDrbdStep } from './steps';
@@ -11,14 +9,14 @@ export const drbdStorage: StorageFeature = {
   isRequested: (options) => options.drbd !== undefined,
   sampleResource: () => drbdClone(false),
   examineHandlers,
-  async examine({ options, cluster, earlier, relayed, deadline }) {
-    const unfinished = earlier?.unfinished ? earlier : undefined;
-    const setup = await resolveDrbd(options, cluster, unfinished, deadline, relayed?.drbdFile);
-    return setup && providedStorage(setup, options, cluster);
+  async examine(survey) {
+    const setup = await resolveDrbd(survey);
+    return setup && providedStorage(setup, survey);
   },
 };
 
-export function providedStorage(setup: DrbdSetup, options: SetupOptions, cluster: Cluster): ProvidedStorage {
+export function providedStorage(setup: DrbdSetup, survey: StorageSurvey): ProvidedStorage {
+  const { options, cluster } = survey;
   const { part, record, disk, filesystem, needsFormat } = setup;
   const { device, type: fstype, options: mountOptions } = filesystem;
   const nodes = cluster.clusterNodes.length > 2 && { nodes: nodesOf(record) };
@@ -38,6 +36,6 @@ export function providedStorage(setup: DrbdSetup, options: SetupOptions, cluster
       part === 'second'
         ? `${options.directory} holds no data set: run xcatha-setup remove on ${record.first}, then begin again`
         : undefined,
-    preliminaryStep: (earlier, log) => preliminaryDrbdStep(options, cluster, setup, earlier, log),
+    preliminaryStep: (log) => preliminaryDrbdStep(setup, survey, log),
   };
 }

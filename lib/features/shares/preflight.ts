@@ -34,19 +34,8 @@ interface ShareFacts {
   readonly needed: readonly string[];
 }
 
-/** Determines the site's own paths and units after this run. @throws Refusal. */
+/** Merges --share and --unit with the pair's existing paths and units. @throws Refusal. */
 export async function resolveExtras(found: ShareFacts, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
-  const { problems, postponed, ...shares } = resolveShares(found);
-  // A new unit is not started on data that is still local.
-  const ofUnits = await resolveUnits(found, postponed?.isAsked ?? false, deadline);
-  if (problems.length + ofUnits.problems.length > 0) throw new Refusal([...problems, ...ofUnits.problems]);
-  const notAdded =
-    postponed && `not added yet: ${listText([...postponed.paths, ...ofUnits.postponed])}: ${postponed.obstacle}`;
-  return { ...shares, units: ofUnits.units, warnings: [...(notAdded ? [notAdded] : []), ...ofUnits.warnings] };
-}
-
-/** Merges --share with the pair's existing shares. */
-function resolveShares(found: ShareFacts) {
   const { options, cluster } = found;
   const { present, linked } = presentShares(found);
   const asked = [...new Set([...registeredShares(cluster.cib), ...(options.shares ?? [])].map(trimSlash))].filter(
@@ -67,13 +56,12 @@ function resolveShares(found: ShareFacts) {
     problems.push(
       `this host has old content in ${listText(outdated)}: first run ${retireCommand({ shares: outdated })}`,
     );
-  return {
-    shares: [...present, ...newShares],
-    newShares,
-    problems,
-    /** The paths that this run cannot add, and why. `isAsked`: the administrator has named one of them. */
-    postponed: obstacle === undefined ? undefined : { paths: wanted, obstacle, isAsked: asked.length > 0 },
-  };
+  // A new unit is not started on data that is still local.
+  const ofUnits = await resolveUnits(found, obstacle !== undefined && asked.length > 0, deadline);
+  if (problems.length + ofUnits.problems.length > 0) throw new Refusal([...problems, ...ofUnits.problems]);
+  const notAdded = obstacle ? [`not added yet: ${listText([...wanted, ...ofUnits.postponed])}: ${obstacle}`] : [];
+  const warnings = [...notAdded, ...ofUnits.warnings];
+  return { shares: [...present, ...newShares], newShares, units: ofUnits.units, warnings };
 }
 
 function isAttached(directory: string, path: string): boolean {

@@ -1,7 +1,13 @@
 import { pingId } from '../../cluster/configuration/model';
 import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
-import { arbitratedDevices, isArbitrated } from '../../cluster/fencing/levels';
-import { arbiterTimingCorrections, canHarm, skippedPowerOn, withNewArbiter } from '../../cluster/fencing/plan';
+import {
+  arbiterTimingCorrections,
+  arbitratedDevices,
+  canHarm,
+  isArbitrated,
+  skippedPowerOn,
+  withNewArbiter,
+} from '../../cluster/fencing/plan';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { canonicalIp } from '../../host/network/ip-address';

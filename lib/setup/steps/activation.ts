@@ -26,6 +26,7 @@ import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
 import { manifestOf } from './data';
 import { awaitWritersOfCopy, writersIn } from './late-files';
+import { groupOptionsOf } from './register';
 
 /**
  * During the set-up, the first node temporarily acts as the management node: xCAT runs on the copy, at the virtual address. The agents
@@ -100,19 +101,8 @@ export const vip: Step<VipMemo> = {
  * address yet.
  */
 export function trialSetting(context: SetupContext): AgentEnvironment {
-  const { address, hostname, directory, database, attach, node } = context;
-  const { ip, prefix, nic } = address;
-  const shareList = context.shares.join(',');
-  const parameters = parametersFor({
-    ip,
-    netmask: String(prefix),
-    nic,
-    hostname,
-    directory,
-    database,
-    attach,
-    shareList,
-  });
+  const { node } = context;
+  const parameters = parametersFor(groupOptionsOf(context));
   const { name } = xcatVip;
   return {
     node,

@@ -6,6 +6,7 @@ import {
 } from '../../cluster/change/register';
 import { movableStorage, pinStorage } from '../../cluster/change/storage-pin';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
+import type { GroupOptions } from '../../cluster/configuration/resources';
 import { fencesOf } from '../../cluster/fencing/request';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
@@ -94,16 +95,20 @@ export async function updateRegistration(context: SetupContext): Promise<void> {
     await registerGroup(requestOf(context), { deadline: Deadline.in(limitMs) });
 }
 
+/** The options for the group's resources, as this node has them. */
+export function groupOptionsOf({ address, hostname, directory, database, attach, shares }: SetupContext): GroupOptions {
+  const { ip, prefix, nic } = address;
+  return { ip, netmask: String(prefix), nic, hostname, directory, database, attach, shareList: shares.join(',') };
+}
+
 function requestOf(context: SetupContext): RegistrationRequest {
-  const { address, options, records, node, registered, after, filesystem, hostname, directory } = context;
+  const { address, options, records, node, registered, after, filesystem } = context;
   // Where the nodes' interfaces have different names, the agent finds each node's own by the address's network.
   const sameNic = records.every((record) => record.node === node || record.nic === address.nic);
   // Setting it later, as when such a host has been replaced, would restart the group.
   const nic = sameNic && !context.findsOwnNic ? address.nic : undefined;
   // An administrator may have changed this on a registered group, so it is set only if it was given.
   const attach = registered ? options.attach : context.attach;
-  const { database } = options;
-  const group = { ip: address.ip, netmask: String(address.prefix), nic, hostname, directory, database, attach };
   // Inherit the values of other nodes' records only for the first registration. An administrator may have removed them since.
   const { prefer, ping } = registered ? options : context;
   return {
@@ -112,7 +117,12 @@ function requestOf(context: SetupContext): RegistrationRequest {
     ping,
     tuneCluster: options.tuneCluster ?? (!registered && records.some((record) => record.tuneCluster)),
     // For a registered group, the step "shares" sets the parameter together with attaching the paths.
-    options: { ...group, shareList: (!registered && context.shares.join(',')) || undefined },
+    options: {
+      ...groupOptionsOf(context),
+      nic,
+      attach,
+      shareList: (!registered && context.shares.join(',')) || undefined,
+    },
     further: (cib) => features.flatMap((feature) => feature.resources?.(context, cib) ?? []),
     after,
     filesystem,

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { deleteObjectsOfFormerNodes, objectsOfFormerNodes } from '../../cluster/change/former-nodes';
+import { changeCib, deleteElements } from '../../cluster/change/draft';
+import { objectsOfFormerNodes } from '../../cluster/change/former-nodes';
 import { messageOf } from '../../ocf/failure';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import { isActiveHere, isNewHost } from '../../runner/membership';
@@ -65,7 +66,9 @@ export const formerNodes: Step = {
     try {
       for (const name of unlisted) await runToolOk('crm_node', ['--force', '--remove', name], {});
       if (departed.length === 0) return;
-      const backup = await deleteObjectsOfFormerNodes(departed);
+      const cib = await queryCib();
+      const objects = objectsOfFormerNodes(cib, departed);
+      const backup = await changeCib(cib, {}, (draft) => deleteElements(objects, draft.access));
       if (backup !== undefined) say(`backup of the previous CIB: ${backup}`);
       // The arbiter lists the nodes that have a fencing level.
       await updateRegistration(context);

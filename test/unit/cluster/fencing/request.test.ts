@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import {
   exposedSecretWarnings,
-  fenceProblem,
+  fenceProblems,
   readFence,
-  secondDeviceProblem,
   strippedValueWarnings,
 } from '../../../../lib/cluster/fencing/request';
 import { Failure } from '../../../../lib/ocf/failure';
+
+const problemsOf = (...fences: string[]) => fenceProblems({ fences }).join('\n');
 
 test('a fencing device is read from its text, and its secret from a file', async (t) => {
   const file = join(t.testdir({ password: 'p,w=d \nsecond line' }), 'password');
@@ -36,12 +37,12 @@ test('an invalid --fence value is refused with the reason, without echoing a sec
     ['mn1=fence_x:passwd', /has "\*\*\*"/],
   ];
   for (const [text, problem] of cases) {
-    t.match(fenceProblem(text), problem, text);
-    t.notMatch(fenceProblem(text), 'open', text);
+    t.match(problemsOf(text), problem, text);
+    t.notMatch(problemsOf(text), 'open', text);
     t.throws(() => readFence(text), Failure, text);
   }
-  t.match(secondDeviceProblem(['mn1=a', 'mn2=a', 'mn1=b']), /two devices for mn1/);
-  t.equal(secondDeviceProblem(['mn1=a', 'mn2=a']), undefined);
+  t.match(problemsOf('mn1=a', 'mn2=a', 'mn1=b'), /two devices for mn1/);
+  t.equal(problemsOf('mn1=a', 'mn2=a'), '');
 });
 
 test('a secret file must exist, be private and not be empty', async (t) => {
@@ -64,8 +65,8 @@ test('enclosing quotes and blanks after a comma are not part of a value', async 
     c: 'say "hi"',
     d: '"',
   });
-  t.match(fenceProblem('mn1=fence_x:password="open"'), /has a secret in password/);
-  t.match(fenceProblem('mn1=fence_x:ip=""'), /where key=value/);
+  t.match(problemsOf('mn1=fence_x:password="open"'), /has a secret in password/);
+  t.match(problemsOf('mn1=fence_x:ip=""'), /where key=value/);
 });
 
 test('a password is read verbatim; it is refused if the CIB would alter it, and gets a warning if the agent would', async (t) => {

@@ -15,7 +15,7 @@ const record = { set: 'set-1', first: 'mn1', fstype: 'xfs', hosts: [{ node: 'mn1
 async function provided(changes: Partial<DrbdSetup>, clusterNodes = ['mn1', 'mn2']) {
   const filesystem = { device: '/dev/drbd7', type: 'xfs', options: 'noatime' };
   const setup = { record, filesystem, disk: { bytes: 8000 }, needsFormat: false, ...changes } as DrbdSetup;
-  return { setup, ...providedStorage(setup, options, { ...(await clusterOf()), clusterNodes }) };
+  return { setup, ...providedStorage(setup, { options, cluster: { ...(await clusterOf()), clusterNodes } }) };
 }
 
 test('the first node plans with the file system that it is about to make', async (t) => {
