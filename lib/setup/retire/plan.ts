@@ -13,9 +13,8 @@ import type { Reporter } from '../../runner/reporter';
 import { type CheckedStep, checkPlan, performSteps } from '../../runner/runner';
 import type { Step } from '../../runner/step';
 import { optionKey } from '../read-options';
-import { start, stop, unregister } from './cluster';
 import { examineRetirement } from './context';
-import { journalAfter, records } from './records';
+import { journalAfter, records, start, stop, unregister } from './steps';
 
 /**
  * The steps of `xcatha-setup retire`. Those before `unregister` can be rolled back. The other host runs the same steps afterwards, and finds

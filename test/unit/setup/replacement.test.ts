@@ -1,9 +1,9 @@
 import { test } from 'tap';
-import { objectsOfFormerNodes } from '../../../lib/cluster/change/former-nodes';
 import { withoutRemovedNodes } from '../../../lib/inspection/rules/agreement';
 import { unlistedNodes } from '../../../lib/inspection/rules/cluster';
 import { probeFinding } from '../../../lib/inspection/rules/placement-causes';
 import { parseCib } from '../../../lib/pacemaker/cib';
+import { objectsOfFormerNodes } from '../../../lib/setup/steps/replacement';
 import { printed } from '../support';
 import { record } from './samples';
 

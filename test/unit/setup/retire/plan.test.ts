@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { Journal } from '../../../../lib/journal/journal';
 import type * as Plan from '../../../../lib/setup/retire/plan';
-import { journalAfter } from '../../../../lib/setup/retire/records';
+import { journalAfter } from '../../../../lib/setup/retire/steps';
 import { clusterOf } from '../../check/samples';
 import { recordingLog } from '../../support';
 import { options } from '../samples';

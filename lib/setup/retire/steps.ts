@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { applyPatch, backUpCib, type Draft, draftPatch, merge, verifyDraft } from '../../cluster/change/draft';
 import { startAgain } from '../../cluster/change/resource-settings';
 import { namesAny } from '../../cluster/change/unregister';
@@ -7,17 +8,25 @@ import { isAnyRegistered } from '../../cluster/state/retired';
 import { clusterSituation } from '../../cluster/state/situation';
 import { extraVipResources } from '../../features/extra-vips/resources';
 import type { Retirement } from '../../features/feature';
-import { deleteShares, stayingShares } from '../../features/shares/retire';
+import { retirables } from '../../features/features';
+import { deleteShares, setAsideCopies, setAsidePlan, stayingShares } from '../../features/shares/retire';
 import { pause, servicesToPause } from '../../features/shares/steps';
 import { unitResources } from '../../features/units/resources';
-import { runningUnits, stayingOrders } from '../../features/units/retire';
+import { pastWithoutUnits, runningUnits, stayingOrders } from '../../features/units/retire';
 import { resumeLoggers } from '../../host/programs/loggers';
+import { storageFacts } from '../../inspection/facts/shared-directory';
 import { Deadline } from '../../ocf/deadline';
 import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../runner/step';
 import { attachedBy } from '../../xcat/attached';
+import { lastBackupFile } from '../../xcat/records/last-backup';
+import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
+import { putNodeRecord } from '../node-records';
 
+// The steps of a retirement that all features have in common.
+
+const recordMs = 30_000;
 const limitMs = 60_000;
 const settleMs = 900_000;
 
@@ -143,4 +152,54 @@ async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Pro
     else await remove(name, attributes.id);
   }
   for (const id of resourceIds(context)) await remove('primitive', id);
+}
+
+/** Takes what is retired out of every record from which a set-up, a backup or a removal would take it. */
+export const records: Step<never, Retirement> = {
+  id: 'retire-records',
+  name: 'the records',
+  title: () => "xcatha's records do not list what is retired",
+
+  async check(context) {
+    const { directory, journal, storage, isActive } = context;
+    const { options, past } = journalAfter(context);
+    const plan = [
+      ...setAsidePlan(context),
+      ...changedRecords(context).map(({ node }) => `write ${nodeRecordFile(directory, node).path}`),
+    ];
+    const isListedHere = !isDeepStrictEqual([options, past], [context.options, journal.past]);
+    if (plan.length === 0 && !isListedHere) return StepPlan.done('none does');
+    const backup = storage && isActive ? await lastBackupFile(directory).read(Deadline.in(recordMs)) : undefined;
+    const warnings = backup ? [`a restore of ${backup.path} would bring back what is retired: make a new backup`] : [];
+    return { ...StepPlan.todo(...plan, "write this node's journal"), warnings };
+  },
+
+  async run({ context: planned, say }) {
+    const { directory } = planned;
+    // The copy may have taken hours.
+    const storage = planned.storage && (await storageFacts(directory, Deadline.in(recordMs)));
+    const context = { ...planned, storage };
+    await setAsideCopies(context, say);
+    for (const record of changedRecords(context)) await putNodeRecord(directory, record.node, record);
+  },
+};
+
+function changedRecords({ request, storage }: Retirement): NodeRecord[] {
+  return (storage?.records ?? []).flatMap((record) => {
+    const units = record.units?.filter(({ name }) => !request.units.includes(name));
+    const extraVips = record.extraVips?.filter(({ ip }) => !request.extraVips.includes(ip));
+    if (units?.length === record.units?.length && extraVips?.length === record.extraVips?.length) return [];
+    return { ...record, ...(units && { units }), extraVips: extraVips?.length ? extraVips : undefined };
+  });
+}
+
+/** The options and the history in this node's journal, without what is retired. */
+export function journalAfter(context: Retirement) {
+  const { request } = context;
+  const options = { ...context.options };
+  for (const { option, nameOf } of retirables) {
+    const texts = options[option];
+    if (texts) options[option] = texts.filter((text) => !request[option].includes(nameOf(text)));
+  }
+  return { options, past: pastWithoutUnits(context) };
 }
