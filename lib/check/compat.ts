@@ -13,7 +13,7 @@ import {
   storageOrSkip,
 } from '../inspection/questions';
 import { groupObstacles, nodeFinding } from '../inspection/rules/takeover-obstacles';
-import { fencingState, findResource, isFalse, isTrue, valuesOf } from '../pacemaker/cib';
+import { fencingState, findResource, isFalse, isTrue, metaOf } from '../pacemaker/cib';
 import { readFencing } from '../pacemaker/fencing/topology';
 import type { CheckFacts } from './inspect';
 
@@ -55,8 +55,7 @@ function nodesIn(mode: 'standby' | 'maintenance', facts: CheckFacts): Finding[] 
 export const groupManaged: FormerCheck = (facts) => {
   const { cib, situation } = registeredCluster(facts);
   const isSetUnmanaged = (id: string) => {
-    const resource = findResource(cib, id);
-    const meta = resource ? valuesOf(resource, 'meta_attributes') : {};
+    const meta = metaOf(findResource(cib, id));
     return isFalse(meta['is-managed']) || isTrue(meta.maintenance);
   };
   // In maintenance mode every resource is unmanaged: only its own meta attributes tell whether it will stay so.

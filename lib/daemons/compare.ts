@@ -105,4 +105,5 @@ async function answerIfAsked(activeSince: number, deadline: Deadline): Promise<v
   // The test compares the hosts as they are now. If this fails, so does the refresh at the end of the run, which reports it.
   if (fresh.size > 0) await succeeds(refreshReport({}, deadline));
   await (await import('../readiness/answer.js')).answerRequests({ activeSince, last, fresh, silent }, deadline);
+  if (!last && answeredSince(activeSince)) await (await import('../check/status/last-move.js')).publishMove(deadline);
 }

@@ -1,4 +1,4 @@
-import { isFailureOutdated, operations } from '../cluster/state/history';
+import { groupFailures } from '../cluster/state/failures';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { isExhausted, measureSpace } from '../shared-data/reserve';
@@ -20,12 +20,6 @@ export async function requireRoomForTakeover(cluster: FailoverState, deadline: D
 }
 
 /** Uses the monitor's result, for a disk that only the active node has mounted. */
-function isReportedExhausted({ cib, situation }: FailoverState): boolean {
-  return situation.failures.some(
-    (one) =>
-      one.resource === resource &&
-      one.node === situation.activeNode &&
-      one.reason.startsWith('[storage-exhausted]') &&
-      !isFailureOutdated(one, operations(cib)),
-  );
+function isReportedExhausted(cluster: FailoverState): boolean {
+  return groupFailures(cluster).degraded.some(({ reason }) => reason.startsWith('[storage-exhausted]'));
 }

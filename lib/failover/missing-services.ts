@@ -1,4 +1,4 @@
-import { failCounts, operations } from '../cluster/state/history';
+import { failCounts, isProbe, operations } from '../cluster/state/history';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib, runToolOk } from '../pacemaker/access';
@@ -67,7 +67,7 @@ async function probe(node: string, { cib, parameters }: FailoverState, deadline:
   if (resource === undefined) return;
   const probeTimes = (state: Cib) =>
     operations(state)
-      .filter((one) => one.resource === resource && one.node === node && one.task === 'monitor' && one.interval === 0)
+      .filter((one) => one.resource === resource && one.node === node && isProbe(one))
       .map(({ since }) => since);
   const before = probeTimes(cib);
   await runToolOk('crm_resource', ['--refresh', '--force', '--resource', resource, '--node', node], { deadline });

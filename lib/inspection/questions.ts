@@ -2,7 +2,7 @@ import { groupId, locationPrefix } from '../cluster/configuration/model';
 import { inspectDevices } from '../cluster/fencing/traits';
 import { registeredUnits } from '../cluster/state/followers';
 import { stoppedOnPurpose } from '../cluster/state/group';
-import { operations } from '../cluster/state/history';
+import { isProbe, operations } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/situation';
 import { pendingUpgrade } from '../database/mariadb/server';
 import type { Finding } from '../findings/finding';
@@ -514,9 +514,7 @@ export function isGroupInTransition({ cib, situation }: Cluster): boolean {
   const isComplete = resources.every(({ role }) => role !== 'Stopped');
   if (isComplete || failures.some(({ code }) => code !== ReturnCode.degraded) || stoppedOnPurpose(cib).length > 0)
     return false;
-  const begun = operations(cib).filter(
-    ({ task, interval }) => task === 'start' || (task === 'monitor' && interval === 0),
-  );
+  const begun = operations(cib).filter((one) => one.task === 'start' || isProbe(one));
   return begun.some(({ ended }) => Date.now() / 1000 - ended < pauseSeconds);
 }
 

@@ -25,15 +25,10 @@ export function runTool(
 }
 
 /** Like runTool, but the tool must succeed. @throws Failure `missing-program` (5), `cluster-refused` with the tool's error. */
-export async function runToolOk(
-  program: string,
-  args: readonly string[],
-  access: ClusterAccess,
-  options: Pick<RunOptions, 'input' | 'timeoutMs'> = {},
-): Promise<CommandResult> {
-  const result = await runTool(program, args, access, options);
+export async function runToolOk(...call: Parameters<typeof runTool>): Promise<CommandResult> {
+  const result = await runTool(...call);
   if (result.code === 0) return result;
-  throw toolFailure(program, result);
+  throw toolFailure(call[0], result);
 }
 
 /** Converts the result of a failed tool to a Failure that quotes its error. */

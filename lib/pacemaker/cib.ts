@@ -116,7 +116,7 @@ export function allNodes(cib: Cib): string[] {
   const listed = listedNodes(cib).map(({ attributes: { uname = '' } }) => uname);
   const remote = primitives(cib).flatMap((primitive) => {
     const { id = '', provider, type } = primitive.attributes;
-    const guest = valuesOf(primitive, 'meta_attributes')['remote-node'];
+    const guest = metaOf(primitive)['remote-node'];
     return [...(provider === 'pacemaker' && type === 'remote' ? [id] : []), ...(guest ? [guest] : [])];
   });
   return [...new Set([...listed, ...remote])];
@@ -176,9 +176,11 @@ export function isDisabled(resource: XmlElement): boolean {
 }
 
 /** Whether the resource's own target-role is Stopped. */
-export function isStoppedByRole(resource: XmlElement): boolean {
-  return /^stopped$/i.test(valuesOf(resource, 'meta_attributes')['target-role'] ?? '');
+export function isStoppedByRole(resource: XmlElement | undefined): boolean {
+  return /^stopped$/i.test(metaOf(resource)['target-role'] ?? '');
 }
+
+export const metaOf = (resource: XmlElement | undefined) => (resource ? valuesOf(resource, 'meta_attributes') : {});
 
 /** The nvpairs in an element's own sets of one kind (`instance_attributes`, `meta_attributes`, ...), those under a rule left out. */
 export function nvpairsOf(element: XmlElement, setName: string): XmlElement[] {

@@ -21,7 +21,7 @@ export interface NodeStatus {
   readonly isUnseen?: boolean;
 }
 
-/** A primitive, or one instance of it, as the cluster sees it now. */
+/** A primitive as the cluster sees it now. All instances of a clone have the same id. */
 export interface ResourceStatus {
   readonly id: string;
   readonly group: string | undefined;
@@ -122,7 +122,7 @@ export async function parseClusterState(text: string): Promise<ClusterState> {
       .flatMap((nodes) => childrenOf(nodes, 'node'))
       .filter(({ attributes: { type = 'member' } }) => type === 'member')
       .map(nodeStatus),
-    resources: resourcesIn(root),
+    resources: descendants(root, 'resource').map(resourceStatus),
     bans: descendants(root, 'ban').map(({ attributes: { id = '', resource = '', node = '' } }) => ({
       id,
       resource,
@@ -141,36 +141,38 @@ export async function parseClusterState(text: string): Promise<ClusterState> {
   };
 }
 
-/** crm_simulate writes the same elements. */
-export function resourcesIn(element: XmlElement): ResourceStatus[] {
-  return descendants(element, 'resource').map(resourceStatus);
-}
-
 function nodeStatus({ attributes }: XmlElement): NodeStatus {
+  const { name = '', id = '', expected_up: isExpected, resources_running: running } = attributes;
+  const is = (flag: string) => attributes[flag] === 'true';
+  const [isMember, unclean, maintenance] = [is('online'), is('unclean'), is('maintenance')];
   // A node that joins or leaves is "pending": Pacemaker reports it as online and in standby, whether it is or not.
-  const pending = attributes.pending === 'true';
-  const { unclean, online, expected_up: isExpected, resources_running: running } = attributes;
-  const isUnseen = unclean === 'true' && online === 'false' && isExpected === 'false' && running === '0';
-  return {
-    name: attributes.name ?? '',
-    id: attributes.id ?? '',
-    online: attributes.online === 'true' && !pending,
-    isMember: attributes.online === 'true',
-    standby: attributes.standby === 'true' && !pending,
-    maintenance: attributes.maintenance === 'true',
-    unclean: attributes.unclean === 'true',
-    ...(isUnseen && { isUnseen }),
-  };
+  const [online, standby] = [isMember && !is('pending'), is('standby') && !is('pending')];
+  const isUnseen = unclean && !isMember && isExpected === 'false' && running === '0';
+  return { name, id, online, isMember, standby, maintenance, unclean, ...(isUnseen && { isUnseen }) };
 }
 
-function resourceStatus(resource: XmlElement): ResourceStatus {
-  const { id = '', role = '', failed, failure_ignored: ignored, managed, blocked, pending } = resource.attributes;
+/** crm_simulate writes the same element. A primitive of the CIB reads as a resource that is stopped and unmanaged. */
+export function resourceStatus(resource: XmlElement): ResourceStatus {
+  const {
+    id = '',
+    role = 'Stopped',
+    failed,
+    failure_ignored: ignored,
+    managed,
+    blocked,
+    pending,
+  } = resource.attributes;
   const nodes = descendants(resource, 'node').map((node) => node.attributes.name ?? '');
   const hasFailed = failed === 'true' && ignored !== 'true';
   const is = { managed: managed === 'true', blocked: blocked === 'true', pending: pending !== undefined };
   const group = resource.parent?.name === 'group' ? resource.parent.attributes.id : undefined;
   const disabled = resource.attributes.target_role?.toLowerCase() === 'stopped';
-  return { id, group, disabled, role, failed: hasFailed, ...is, nodes };
+  return { id: withoutInstance(id), group, disabled, role, failed: hasFailed, ...is, nodes };
+}
+
+/** The id of a primitive, without the number that an instance of a clone may have. */
+export function withoutInstance(id: string): string {
+  return id.replace(/:\d+$/, '');
 }
 
 /** Names of operations are RESOURCE_TASK_INTERVAL; a resource's name may have underscores of its own. */

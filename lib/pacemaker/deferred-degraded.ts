@@ -10,8 +10,10 @@ import { degradedPrefix, deleteAttribute, nodeAttributes, setAttribute } from '.
  * `pcs resource move` hangs for an hour with its constraint in place. (3.0.2 excuses one monitor of each resource; ours have two.)
  * Earlier releases hang too when both monitors begin with 190: the scheduler keeps scheduling one of them.
  *
- * So a degraded monitor exits with 0 while its entry is pending, and with 190 from its next run on. The reason goes into a transient
- * node attribute at once, where `status` and `check` find it on every node.
+ * So a degraded monitor exits with 0 while its entry is pending, and with 190 from its next run on.
+ *
+ * Its reason goes into a transient node attribute, where `status` and `check` find it on every node. Pacemaker's own record is not enough
+ * later either: the monitors of a resource overwrite each other's result, and a new reason with the same return code is not recorded.
  */
 
 /** An operation of a resource on a node. `interval` is in ms, and 0 for one that does not recur. */
@@ -22,6 +24,8 @@ export interface ClusterAction {
 }
 
 const toolMs = 3000;
+/** CRM_EX_NOSUCH: the cluster has answered, and nothing matches. */
+const noMatch = 105;
 
 /** The monitor that a node attribute reports as degraded; undefined for any other attribute. */
 export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | undefined {
@@ -30,22 +34,31 @@ export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | 
 }
 
 /**
- * Publishes the reason of a degraded monitor whose entry is still pending. Returns true if it did, so that the monitor may exit with 0.
- * After any failure it returns false, and the monitor must exit with 190. So it does after the deadline: on a starved host, even starting a
- * program can take the rest of Pacemaker's timeout. Never throws.
+ * Publishes the reason of a degraded monitor, unless its cause is published already. Returns true if the monitor may exit with 0, because
+ * its entry is still pending. After any failure it returns false, and the monitor must exit with 190. So it does after the deadline: on a
+ * starved host, even starting a program can take the rest of Pacemaker's timeout. Never throws.
  */
 export async function deferDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
-  if (deadline.passed() || !(await isPending(monitor, deadline)) || deadline.passed()) return false;
+  if (deadline.passed()) return false;
   const { resource, node, interval } = monitor;
+  // The CIB is asked because a monitor is also scheduled anew without a start: after a cleanup, a reload or maintenance mode.
+  const entry = `@id='${resource}_monitor_${interval}' and @rc-code='193'`;
+  const query = ['--query', '--xpath', `//node_state[@uname='${node}']//lrm_rsc_op[${entry}]`];
+  const { code } = await run('cibadmin', query, { timeoutMs: toolMs, deadline });
+  // Numbers may change with every run, and each change of the attribute makes the scheduler run.
+  const cause = reason.replace(/\d/g, '');
+  const isNew = code === noMatch && recall(memoryOf(resource, interval)) !== cause;
+  if (!(code === 0 || isNew) || deadline.passed()) return false;
   try {
     remember(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);
+    // Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the reason unchanged.
+    const text = reason.replace(/[^ -~]/gu, '?');
+    await setAttribute(nodeAttributes.degraded(resource, interval), text, { node, deadline: deadline.within(toolMs) });
+    remember(memoryOf(resource, interval), cause);
+    return code === 0;
   } catch {
     return false;
   }
-  // Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the reason unchanged.
-  const text = reason.replace(/[^ -~]/gu, '?');
-  const target = { node, deadline: deadline.within(toolMs) };
-  return succeeds(setAttribute(nodeAttributes.degraded(resource, interval), text, target));
 }
 
 /**
@@ -57,6 +70,7 @@ export async function withdrawDegraded(action: ClusterAction, deadline: Deadline
   const over = publishedIntervals(resource).filter((one) => action.interval === 0 || one === action.interval);
   for (const interval of over) {
     if (deadline.passed()) return;
+    attempt(() => forget(memoryOf(resource, interval)));
     const target = { node, deadline: deadline.within(toolMs) };
     if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);
@@ -65,19 +79,13 @@ export async function withdrawDegraded(action: ClusterAction, deadline: Deadline
   }
 }
 
-/** The CIB is asked because a monitor is also scheduled anew without a start: after a cleanup, a reload or maintenance mode. */
-async function isPending({ resource, node, interval }: ClusterAction, deadline: Deadline): Promise<boolean> {
-  const entry = `@id='${resource}_monitor_${interval}' and @rc-code='193'`;
-  const args = ['--query', '--xpath', `//node_state[@uname='${node}']//lrm_rsc_op[${entry}]`];
-  return (await run('cibadmin', args, { timeoutMs: toolMs, deadline })).code === 0;
-}
-
 /** The monitors of a resource that have an attribute. Pacemaker runs one action of a resource at a time. */
 function publishedIntervals(resource: string): number[] {
   const intervals = recall(memoryOf(resource));
   return Array.isArray(intervals) ? intervals.filter((one) => typeof one === 'number') : [];
 }
 
-function memoryOf(resource: string): string {
-  return `deferred+${encodeURIComponent(resource)}`;
+/** Without `interval`: the monitors that have an attribute. With it: the cause that this monitor has published. */
+function memoryOf(resource: string, interval?: number): string {
+  return `deferred+${encodeURIComponent(resource)}${interval ? `+${interval}` : ''}`;
 }

@@ -20,7 +20,7 @@ export const degradedPrefix = 'xcatha-degraded-';
 
 /** All attributes of xcatha. Nodes with other releases read them, so neither a name nor the format of a value may change. */
 export const nodeAttributes = {
-  /** The reason of a degraded monitor that has exited with 0 (deferred-degraded.ts). */
+  /** The reason of a degraded monitor (deferred-degraded.ts). */
   degraded: (resource: string, interval: number) => publicOne(`${degradedPrefix}${resource}-${interval}`),
 
   /** Up to when the node has flushed its writes to a shared directory. */
@@ -30,6 +30,9 @@ export const nodeAttributes = {
 
   /** When and why this node could not power a fenced node on again. */
   leftOff: (target: string) => publicOne(`xcatha-left-off-${target}`),
+
+  /** The active node: how the management node came to it. */
+  lastMove: privateOne('xcatha-last-move'),
 
   installedServices: privateOne('xcatha-installed-services'),
   runningServices: (resource: string) => privateOne(`xcatha-running-${resource}`),

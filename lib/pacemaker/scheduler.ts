@@ -5,7 +5,7 @@ import { withPrivateDirectory } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
 import { xmlAttributes } from '../ocf/xml';
 import { type Cib, descendants, parseCib, parseXml, type XmlElement } from './cib';
-import { type ResourceStatus, resourcesIn } from './crm-mon';
+import { type ResourceStatus, resourceStatus } from './crm-mon';
 
 // Asks Pacemaker's scheduler what it would do, with crm_simulate on a copy of the CIB. The cluster is not touched.
 
@@ -69,7 +69,7 @@ export function simulate(cib: Cib, scenario: Scenario, deadline: Deadline): Prom
 function reported(report: XmlElement, section: string): ResourceStatus[] {
   const [status] = descendants(report, section);
   if (!status) throw new Error(`the report of crm_simulate has no ${section}`);
-  return resourcesIn(status);
+  return descendants(status, 'resource').map(resourceStatus);
 }
 
 function placement(resources: readonly ResourceStatus[]): string {

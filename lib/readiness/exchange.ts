@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
+import { isActive } from '../host/programs/units';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
 import { forecastLoss } from '../inspection/facts/forecast';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
+import { compareTimer } from './comparison/refresh';
 import { isIncomplete, readVerdicts } from './messages';
 import { notReportingFinding, type Published, type Readiness, readinessOf } from './verdict';
 
@@ -38,19 +40,16 @@ export async function freshReadiness(cluster: Cluster, deadline: Deadline): Prom
   await waitUntil(haveAllAnswered, deadline.reserving(5000).within(freshMs), 2000);
   return (await readReadiness(cluster, deadline)).map((one) => {
     if (!awaited.includes(one.node)) return one;
-    return {
-      ...one,
-      state: one.ageSeconds === undefined ? 'untested' : 'stale',
-      reasons: [notReportingFinding(one.node)],
-      remarks: [],
-    };
+    const state = one.ageSeconds === undefined ? 'untested' : 'stale';
+    return { ...one, state, reasons: [notReportingFinding(one.node)], remarks: [] };
   });
 }
 
 async function readPublished(deadline: Deadline): Promise<Published> {
-  const [verdicts, testing] = await Promise.all([
+  const [verdicts, testing, isTimerActive] = await Promise.all([
     readVerdicts(deadline),
     readAttribute(nodeAttributes.testSupported, deadline),
+    isActive(compareTimer, deadline),
   ]);
-  return { verdicts, testing: [...testing.keys()] };
+  return { verdicts, testing: [...testing.keys()], isTimerActive };
 }

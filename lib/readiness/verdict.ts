@@ -1,7 +1,9 @@
 import { operations } from '../cluster/state/history';
 import { ageText, type Finding, warning } from '../findings/finding';
+import { type Remedy, remedy } from '../findings/remedy';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
 import type { Forecast } from '../inspection/facts/forecast';
+import { clockToleranceSeconds } from '../inspection/rules/agreement';
 import { nodeFinding, takeoverObstacles } from '../inspection/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
 import { failedDrillFinding, failedDrillId } from './failed-drill';
@@ -14,7 +16,7 @@ const firstVerdictSeconds = 300;
 export interface Readiness {
   readonly node: string;
   readonly state: 'ready' | 'not-ready' | 'stale' | 'untested';
-  /** The age of the verdict, if there is one. */
+  /** The age of the verdict, unless there is none or it is dated in the future. */
   readonly ageSeconds: number | undefined;
   /** What needs an administrator. None for a node that is ready, whose first verdict is not due yet, or whose release lacks a test. */
   readonly reasons: readonly Finding[];
@@ -27,6 +29,8 @@ export interface Published {
   readonly verdicts: ReadonlyMap<string, Verdict>;
   /** The nodes that have a release with the test. */
   readonly testing: readonly string[];
+  /** Whether the timer is active on this node. That of another node cannot be seen. */
+  readonly isTimerActive?: boolean;
 }
 
 /** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */
@@ -34,7 +38,8 @@ export function readinessOf(cluster: Cluster, forecast: Forecast, published: Pub
   const { nodes, activeNode } = cluster.situation;
   const unfenced = nodes.flatMap((one) => (one.name === activeNode && one.unclean && nodeFinding(one.name, one)) || []);
   return passiveNodes(cluster).map((node) => {
-    const tested = withDrill(readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node));
+    const [own, drill] = [readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node)];
+    const tested: Readiness = drill ? { ...own, state: 'not-ready', reasons: [...own.reasons, drill] } : own;
     const obstacles = [...unfenced, ...takeoverObstacles(cluster, forecast, node)];
     if (obstacles.length === 0) return tested;
     const unfit = obstacles.map(({ severity, evidence, remedy = '' }) => ({
@@ -49,10 +54,6 @@ export function readinessOf(cluster: Cluster, forecast: Forecast, published: Pub
   });
 }
 
-function withDrill(tested: Readiness, failure: Finding | undefined): Readiness {
-  return failure ? { ...tested, state: 'not-ready', reasons: [...tested.reasons, failure] } : tested;
-}
-
 /** The readiness as it would be without the note of a failed drill, which must not prevent the next one. */
 export function withoutFailedDrill(readiness: Readiness): Readiness {
   const reasons = readiness.reasons.filter(({ id }) => id !== failedDrillId);
@@ -60,9 +61,13 @@ export function withoutFailedDrill(readiness: Readiness): Readiness {
   return { ...readiness, reasons, state: readiness.ageSeconds === undefined ? 'untested' : 'ready' };
 }
 
-function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing }: Published, now: number): Readiness {
-  const verdict = verdicts.get(node);
-  const ageSeconds = verdict && ageOf(verdict, node === cluster.node, now);
+function readinessByVerdict(cluster: Cluster, node: string, published: Published, now: number): Readiness {
+  const { verdicts, testing, isTimerActive } = published;
+  const [verdict, isOwn] = [verdicts.get(node), node === cluster.node];
+  // By the reader's clock, since clocks may differ. One that was set back must not keep a verdict fresh.
+  const age = verdict ? Math.round(now - (isOwn ? verdict.at : (verdict.activeAt ?? verdict.at))) : 0;
+  const aheadSeconds = age < -clockToleranceSeconds ? -age : undefined;
+  const ageSeconds = verdict && !aheadSeconds ? Math.max(0, age) : undefined;
   const untested = { node, state: 'untested', ageSeconds: undefined, reasons: [], remarks: [] } as const;
   if (verdict && ageSeconds !== undefined && ageSeconds < staleSeconds) {
     const { reasons, remarks, isCompared } = verdict;
@@ -77,21 +82,16 @@ function readinessByVerdict(cluster: Cluster, node: string, { verdicts, testing 
     return { ...untested, remarks: ['its release of xcatha has no readiness test: run xcatha-setup check there'] };
   if (Math.abs(now - (since ?? now)) < firstVerdictSeconds)
     return { ...untested, remarks: ['its first test has not finished yet'] };
-  if (!verdict) return { ...untested, reasons: [notReportingFinding(node)] };
-  return { node, state: 'stale', ageSeconds, reasons: [notReportingFinding(node), ...verdict.reasons], remarks: [] };
-}
-
-/**
- * The age of a verdict, measured on the reader's clock since clocks may differ. A clock that was set back must not keep a verdict fresh.
- */
-function ageOf({ at, activeAt }: Verdict, isOwn: boolean, now: number): number {
-  return Math.round(Math.abs(now - (isOwn ? at : (activeAt ?? at))));
+  const late = notReportingFinding(node, isOwn ? isTimerActive : undefined, aheadSeconds);
+  if (!verdict) return { ...untested, reasons: [late] };
+  return { node, state: 'stale', ageSeconds, reasons: [late, ...verdict.reasons], remarks: [] };
 }
 
 /** The later of the group's last start and the node's first probe; undefined if it is yet to be probed. */
 function passiveSince({ cib, situation }: Cluster, node: string): number | undefined {
   const history = operations(cib).filter(({ resource }) => situation.resources.some(({ id }) => id === resource));
-  const starts = history.filter(({ task }) => task === 'start').map(({ ended }) => ended);
+  // A cleanup replaces the record of a start with that of a probe.
+  const starts = history.filter((one) => one.node === situation.activeNode && !one.interval).map(({ ended }) => ended);
   const own = history.filter((one) => one.node === node).map(({ ended }) => ended);
   return own.length === 0 ? undefined : Math.max(...starts, Math.min(...own));
 }
@@ -101,13 +101,21 @@ export function isExemptFromReporting({ state, reasons }: Readiness): boolean {
   return state === 'untested' && reasons.length === 0;
 }
 
-/** The finding for a node whose test does not run or does not finish. */
-export function notReportingFinding(node: string): Finding {
-  return { ...warning(`${node} does not report its readiness`, timerAdvice(node)), id: 'nodes-reporting' };
+/** The finding for a node without a current verdict. `aheadSeconds`: how far in the future its last one is dated. */
+export function notReportingFinding(node: string, isTimerActive?: boolean, aheadSeconds?: number): Finding {
+  const found = (evidence: string, advice: Remedy) => ({ ...warning(evidence, advice), id: 'nodes-reporting' });
+  if (isTimerActive === false)
+    return found(`${compareTimer} does not run on ${node}`, { command: `systemctl start ${compareTimer}`, host: node });
+  if (aheadSeconds) {
+    const evidence = `the verdict of ${node} is dated ${ageText(aheadSeconds)} in the future, as after a clock is set back`;
+    return found(evidence, remedy`wait five minutes for the next one; if none comes, ${timerAdvice(node)}`);
+  }
+  const although = isTimerActive ? `, although ${compareTimer} is active` : '';
+  return found(`the verdict of ${node} is late${although}`, timerAdvice(node));
 }
 
-export function timerAdvice(node: string): string {
-  return `on ${node}, start ${compareTimer}, and see journalctl -u ${compareTimer.replace('.timer', '')}`;
+export function timerAdvice(host: string): Remedy {
+  return ['see the timer and its last run', { command: `systemctl status ${compareTimer} xcatha-compare`, host }];
 }
 
 /** The verdict in a line, without its reasons. */

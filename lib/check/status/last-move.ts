@@ -1,8 +1,12 @@
 import { groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
-import { type ClusterLog, mergeHistory, type Notice } from '../../cluster/state/log';
+import { type ClusterLog, clusterLog, logDelaySeconds, mergeHistory, type Notice } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/situation';
-import type { Cluster } from '../../inspection/facts/cluster';
+import { fields, flag, line, listOf, number, optional, word } from '../../host/files/shape';
+import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
+import type { Deadline } from '../../ocf/deadline';
+import { publishRecord, readRecords } from '../../pacemaker/attribute-records';
 import { distinctEvents, isConfirmation } from '../../pacemaker/fencing/history';
+import { nodeAttributes } from '../../pacemaker/node-attributes';
 import { epochSecondsOf, localTime, localTimeOf } from '../../pacemaker/time';
 
 /** One event in the timeline of a move. */
@@ -14,7 +18,7 @@ export interface MoveEvent {
    */
   readonly event: string;
   /** Unix time. Undefined if the cluster no longer has it, for example because the resource has been restarted since. */
-  readonly at: number | undefined;
+  readonly at?: number | undefined;
   /** Whether `at` has sub-second precision. */
   readonly exact: boolean;
 }
@@ -24,7 +28,7 @@ export interface LastMove {
   /** Unix time at which the group's first resource was started there. */
   readonly at: number;
   /** The previous active node. Undefined if it is unknown, or there was none. */
-  readonly from: string | undefined;
+  readonly from?: string | undefined;
   readonly to: string;
   readonly why: string;
   /** The timeline of the move. */
@@ -48,16 +52,33 @@ const departures: Partial<Record<Notice['what'], string>> = {
   unreachable: 'could not reach the network',
 };
 
-/** Returns how the group came to `node`, according to the cluster and its log. */
-export function recordedMove({ cib, situation }: Cluster, log: ClusterLog, node: string): LastMove | undefined {
+/** Publishes how the group came to this node, for a node that was down meanwhile. @throws Failure as queryCluster and runOk. */
+export async function publishMove(deadline: Deadline): Promise<void> {
+  const cluster = await queryCluster({ deadline });
+  const move = recordedMove(cluster, await clusterLog(cluster.cib, cluster.node, new Date()), cluster.node);
+  if (move && !move.why.includes('cause unknown')) await publishRecord(nodeAttributes.lastMove, move, deadline);
+}
+
+export function publishedMoves(deadline: Deadline): Promise<Map<string, LastMove>> {
+  const course = listOf(fields<MoveEvent>({ event: word, at: optional(number), exact: flag }));
+  const shape = fields<LastMove>({ at: number, from: optional(word), to: word, why: line, course });
+  return readRecords(nodeAttributes.lastMove, shape, deadline);
+}
+
+/** Returns how the group came to `node`: as that node has published it in `moves`, or else according to the cluster and this node's log. */
+export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, moves?: Map<string, LastMove>) {
+  const { cib, situation } = cluster;
   const isNode = (target: string) => situation.nodes.some(({ name }) => name === target);
-  return lastMove(
+  const move = lastMove(
     mergeHistory(operations(cib), log),
     distinctEvents(situation.fencing).filter(({ target }) => isNode(target)),
     node,
     log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject)),
     situation.resources.map(({ id }) => id),
   );
+  const published = moves?.get(node);
+  const isSame = move && published && Math.abs(published.at - move.at) < logDelaySeconds;
+  return isSame ? { ...move, ...published, from: published.from } : move;
 }
 
 /**
@@ -81,10 +102,8 @@ export function lastMove(
   // The log has a gap before Pacemaker started on this node, during which the group may have run anywhere.
   const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
   const previous = latest(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
-  // If this node was down at the time of the start, the active node may have been restarted too.
-  const rejoin = notices.find((one) => one.what === 'began' && one.at > at);
-  const restart = (rejoin && unloggedJoin(active, at, history, notices)) ?? 0;
-  const isRecent = (time: number) => time <= at && time >= Math.max(began?.at ?? at - windowSeconds, restart);
+  const joinAfter = (time: number) => notices.find((one) => one.what === 'began' && one.at > time);
+  const isRecent = (time: number) => time <= at && time >= (began?.at ?? at - windowSeconds);
   const registered = notices.findLast(
     (one) => one.what === 'registered' && isRecent(one.at) && one.at >= (previous?.since ?? 0),
   );
@@ -107,12 +126,11 @@ export function lastMove(
   const here = latest(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
   // A stop or a failure after a fencing shows that the group has run again since, so that fencing is not the cause.
   const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
-  const hasJoinedAfter = (time: number) => notices.some((one) => one.what === 'began' && one.at > time);
   // The fencing of a passive node explains nothing.
   const mayHaveBeenActive = (target: string, fencedAt: number): boolean => {
     // The log of a node that has joined since does not cover this start.
-    if (rejoin) return previous?.node === target && previous.since >= restart && fencedAt >= at - pauseSeconds;
-    if (!previous || previous.node === target || hasJoinedAfter(previous.since)) return true;
+    if (joinAfter(at)) return previous?.node === target && fencedAt >= at - pauseSeconds;
+    if (!previous || previous.node === target || joinAfter(previous.since)) return true;
     return own.some((one) => is(one, 'stop', first) && one.since > previous.since && one.since <= at);
   };
   const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
@@ -129,6 +147,12 @@ export function lastMove(
     );
   });
   if (fenced) return move(...explainFencing(fenced, history, notices));
+  // What happened while the group was disabled did not cause its start.
+  const lastEvent = Math.max(since, ...failures.map((one) => one.since));
+  if (notices.some((one) => one.what === 'enabled' && before(one.at) && one.at >= lastEvent)) {
+    const beginning = stop ? explainDeparture(stop, active, own, failures, notices)[1] : [];
+    return move(stop?.node, 'started by an administrator or by a restore', beginning);
+  }
   // A failure here after the last stop means that the group had already arrived, and was then restarted in place.
   const restarted = here !== undefined && here.since > (stop?.since ?? 0);
   const elsewhere = latest(failures.filter(({ node }) => node !== active));
@@ -141,30 +165,9 @@ export function lastMove(
   if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
   if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
   if (registered) return withoutDns(move(undefined, 'first start after the set-up', []));
-  const logStart = rejoin ?? began;
+  const logStart = joinAfter(at) ?? began;
   const gap = logStart ? `before Pacemaker started on this node (${localTime(logStart.at)})` : 'that led to this start';
   return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
-}
-
-/**
- * Returns when Pacemaker started on a node, if that was before `at` and this node's log has missed it. The CIB keeps the probes of that
- * moment for the resources that have not run there since, such as the node's own fencing device.
- */
-function unloggedJoin(
-  node: string,
-  at: number,
-  history: readonly OperationRecord[],
-  notices: readonly Notice[],
-): number | undefined {
-  // The log adds earlier probes of xcatha's own resources.
-  const probes = history.filter(
-    (one) => one.node === node && one.task === 'monitor' && one.interval === 0 && !one.resource.startsWith('xcat-'),
-  );
-  const probed = Math.min(...probes.map(({ since }) => since));
-  const isLogged = notices.some(
-    (one) => one.what === 'joined' && one.subject === node && one.at <= probed + 1 && one.at >= probed - pauseSeconds,
-  );
-  return probed <= at && !isLogged ? probed : undefined;
 }
 
 /**
@@ -291,8 +294,9 @@ function requestText({ what, subject }: Notice, from: string, to: string): strin
   return subject === from && departures[what] ? `${from} ${departures[what]}` : undefined;
 }
 
+/** Without the advice that may follow the first clause of the reason: the failure is past. */
 function failureText({ resource, task, node, reason, code }: OperationRecord): string {
-  return `${task} of ${resource} failed on ${node}: ${reason || `return code ${code}`}`;
+  return `${task} of ${resource} failed on ${node}: ${reason.split('; ')[0] || `return code ${code}`}`;
 }
 
 /** What the start of each resource restores for clients. */

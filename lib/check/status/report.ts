@@ -3,9 +3,9 @@ import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { storageIds } from '../../cluster/state/dependencies';
 import { groupFailures } from '../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
-import { failCounts, groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
+import { groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
-import { failedText, isInTransition, type NodeStatus } from '../../cluster/state/situation';
+import { failedText, isInTransition, type NodeStatus, whyUnknown } from '../../cluster/state/situation';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
 import { type Finding, headed, mergeFindings } from '../../findings/finding';
@@ -47,7 +47,7 @@ import { packagesText } from '../../services/required/required-services';
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { findStuckBoots, hostClock, stuckBootReport } from '../stuck-boots';
-import { recordedMove, withoutDns } from './last-move';
+import { publishedMoves, recordedMove, withoutDns } from './last-move';
 
 /** The overall timeout for gathering the status. */
 const statusMs = 45_000;
@@ -55,7 +55,7 @@ const backupRecordMs = 5000;
 /** A busy or hung xcatd delays the status by no more than this. `check` waits longer. */
 const nodelistMs = 8000;
 
-/** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers, or their node awaits fencing. */
+/** `running`: all resources are started on one node. `partly`: some are. `unknown`: no cluster answers, or their node has left it. */
 export type GroupState = 'running' | 'partly' | 'stopped' | 'unregistered' | 'unknown';
 
 /** Something that blocks the cluster, and what to do about it. */
@@ -103,6 +103,7 @@ export async function statusFacts({ withBoots = false } = {}) {
         .catch(() => undefined);
     }),
     log,
+    moves: once(async () => valueIfKnown(await cluster()) && publishedMoves(deadline)),
     stuckBoots: fact(async () => {
       if (!withBoots) throw new NotApplicable('xCAT was not asked');
       return findStuckBoots(valueIfKnown(await cluster()), {
@@ -132,27 +133,27 @@ export function buildStatusReport(found: StatusFacts) {
   const situation = facts?.situation;
   // `since` is the Unix time at which the resource finished starting on its current node. It is undefined if a reload hides the start.
   const members = (situation?.resources ?? []).map(({ id, role, nodes: [node], managed }) => {
-    const isSettled = node !== undefined && !isInTransition({ role });
+    const isSettled = node !== undefined && role !== 'Unknown' && !isInTransition({ role });
     return { id, role, node, since: isSettled ? startOf(history, id, node) : undefined, managed };
   });
   const activeNode = situation?.activeNode;
   // The group's node, even if not all resources are started.
   const place = activeNode ?? members[0]?.node;
-  const isLost = situation?.nodes.some(({ name, unclean }) => name === place && unclean);
-  const isLeaving = isLost || members.some((member) => isStopped(member, place, history));
+  const doubt = situation && whyUnknown(situation);
+  const isLeaving = doubt || situation?.absentNode || members.some((member) => isStopped(member, place, history));
   const fencing = distinctEvents(situation?.fencing ?? []);
   const starts = members.flatMap(({ since }) => since ?? []);
-  const state = isLost ? 'unknown' : groupStateOf(facts);
+  const state = doubt ? 'unknown' : groupStateOf(facts);
   const noAnswer = 'known' in cluster ? (facts ? undefined : 'no cluster software on this node') : cluster.why;
   const { failed = [], degraded = [] } = facts ? groupFailures(facts) : {};
   const { running, missing = [] } = valueIfKnown(found.roleServices) ?? {};
-  const move = facts && place !== undefined && !isLeaving ? recordedMove(facts, log, place) : undefined;
+  const move = facts && place !== undefined && !isLeaving ? recordedMove(facts, log, place, found.moves) : undefined;
   return {
     /** This node's name in the cluster. */
     thisNode: facts?.node,
     state,
     /** Why the state is unknown, if it is. */
-    clusterProblem: isLost ? `it ran on ${place}, which has failed and is not yet fenced` : noAnswer,
+    clusterProblem: doubt ?? noAnswer,
     activeNode,
     /** Unix time at which the first resource was started on the active node. `members` shows later restarts. */
     since: state === 'running' && starts.length > 0 ? Math.min(...starts) : undefined,
@@ -226,19 +227,12 @@ function isStopped(
   );
 }
 
-/** Pacemaker keeps one failed result per resource and node, and "degraded" overwrites it. The log still has what the fail count stands for. */
+/** The log still has what a fail count without a failed action stands for. */
 function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord[]): string[] {
-  const { failed } = groupFailures(cluster);
-  const counts = failCounts(cluster.cib).filter(({ resource }) =>
-    cluster.situation.resources.some(({ id }) => id === resource),
-  );
-  const lines = counts.flatMap(({ resource, node }) => {
-    const isSame = (one: { readonly resource: string; readonly node: string }) =>
-      one.resource === resource && one.node === node;
-    const last = latest(history.filter((one) => isSame(one) && one.reason !== '' && one.code !== ReturnCode.degraded));
-    return last && !failed.some(isSame)
-      ? [`${localTime(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`]
-      : [];
+  const failures = history.filter(({ reason, code }) => reason !== '' && code !== ReturnCode.degraded);
+  const lines = groupFailures(cluster).counts.flatMap(({ resource, node }) => {
+    const last = latest(failures.filter((one) => one.resource === resource && one.node === node));
+    return last ? [`${localTime(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`] : [];
   });
   return [...new Set(lines)];
 }
@@ -258,10 +252,10 @@ function startOf(history: readonly OperationRecord[], resource: string, node: st
 
 function groupStateOf(cluster: Cluster | undefined): GroupState {
   if (!cluster) return 'unknown';
-  const { resources, activeNode } = cluster.situation;
+  const { resources, activeNode, absentNode } = cluster.situation;
   if (resources.length === 0) return 'unregistered';
   if (activeNode !== undefined) return 'running';
-  return resources.some(({ nodes }) => nodes.length > 0) ? 'partly' : 'stopped';
+  return !absentNode && resources.some(({ nodes }) => nodes.length > 0) ? 'partly' : 'stopped';
 }
 
 function nodeState({ online, standby, maintenance, unclean, isUnseen }: NodeStatus): string {
@@ -272,11 +266,11 @@ function nodeState({ online, standby, maintenance, unclean, isUnseen }: NodeStat
 }
 
 function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
-  const { resources, activeNode } = cluster.situation;
+  const { resources, activeNode, absentNode } = cluster.situation;
   const failed = groupFailures(cluster).failed.map(({ resource }) => resource);
   const cleanup = cleanupWithStorage(cluster.cib, [...resources.map(({ id }) => id), ...failed]);
   const hasGivenUp =
-    activeNode === undefined && !isGroupInTransition(cluster) && failed.length > 0 && !outdatedSurvivor(cluster);
+    !(activeNode ?? absentNode) && !isGroupInTransition(cluster) && failed.length > 0 && !outdatedSurvivor(cluster);
   const givenUp = {
     evidence: 'not all resources are started, after failures',
     remedy: remedy`to let the cluster try again, clear the fail counts: ${cleanup}`,
@@ -322,7 +316,7 @@ function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: reado
 function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
   const { allResources, activeNode } = cluster.situation;
   const starting = allResources.filter(
-    ({ id, role }) => /^(Starting|Promoting)$/.test(role) && storageIds(cluster.cib).includes(id.replace(/:\d+$/, '')),
+    ({ id, role }) => /^(Starting|Promoting)$/.test(role) && storageIds(cluster.cib).includes(id),
   );
   // While the storage is starting, DRBD's state does not show what the group is waiting for.
   if (activeNode === undefined && starting.length > 0) {
@@ -352,18 +346,13 @@ function fencingGaps({ cib, clusterNodes }: Cluster, { corosync = '', fenceTrait
   return fencingState(cib).enabled ? clusterNodes.flatMap((node) => fencingGap(fencing, node, corosync) ?? []) : [];
 }
 
-/**
- * Describes a move constraint. It counts as part of a running move until the group has settled. xcatha-failover clears its own constraints,
- * which also expire.
- */
+/** Describes a move constraint. A ban does not show whether a move or an administrator has set it. */
 function moveNote({ id, resource, way, node, ends }: MoveConstraint, cluster: Cluster): Note {
-  const move = `a move ${way === 'to' ? 'to' : 'away from'} ${node} is under way`;
-  if (isGroupInTransition(cluster)) return { evidence: `${move} (${id})` };
-  const isLeftOver = cluster.situation.activeNode !== undefined && ends === undefined;
-  return {
-    evidence: isLeftOver ? `${id} is left over` : `${move}, or was interrupted (${id})`,
-    remedy: remedy`to let it run anywhere again, ${{ clear: resource }}`,
-  };
+  const effect = way === 'to' ? `holds ${resource} on ${node}` : `bans ${resource} from ${node}`;
+  const evidence = `${id} ${effect}${ends === undefined ? '' : ` until ${localTime(ends)}`}`;
+  if (isGroupInTransition(cluster))
+    return { evidence: way === 'to' ? `a move to ${node} is under way (${id})` : evidence };
+  return { evidence, remedy: remedy`to let it run anywhere again, ${{ clear: resource }}` };
 }
 
 /** Exit code: 0 the management node runs, 1 it runs with problems, 2 it does not run, or that is unknown. */

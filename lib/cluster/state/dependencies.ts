@@ -25,15 +25,19 @@ function edgesOf(constraint: XmlElement): (string | undefined)[][] {
   return [[then, first], ...listed.slice(1).map((id, at) => [id, listed[at]])];
 }
 
-function topLevel(resource: XmlElement | undefined): XmlElement | undefined {
-  return resource?.parent && resource.parent.name !== 'resources' ? topLevel(resource.parent) : resource;
+/** The groups and clones around a resource, from the inside out. */
+export function enclosing({ parent }: XmlElement): XmlElement[] {
+  return parent && parent.name !== 'resources' ? [parent, ...enclosing(parent)] : [];
 }
+
+const topLevel = (resource: XmlElement | undefined) => resource && (enclosing(resource).at(-1) ?? resource);
+
+export const primitivesOf = (resource: XmlElement) =>
+  resource.name === 'primitive' ? [resource] : descendants(resource, 'primitive');
 
 /** The primitives without which the group, or another resource, does not start, its own included. */
 export function neededPrimitives(cib: Cib, id = groupId): XmlElement[] {
-  return neededResources(cib, id).flatMap((resource) =>
-    resource.name === 'primitive' ? [resource] : descendants(resource, 'primitive'),
-  );
+  return neededResources(cib, id).flatMap(primitivesOf);
 }
 
 /** The Filesystem and DRBD primitives that the group, or another resource, needs. */

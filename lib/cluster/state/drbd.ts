@@ -1,9 +1,9 @@
 import {
+  attributesOfNode,
   type Cib,
   constraints,
   descendants,
   findConstraint,
-  nodeStates,
   permanentAttributes,
   primitives,
   valuesOf,
@@ -54,9 +54,6 @@ export function fenceConstraint(cib: Cib, { id, resource }: DrbdClone, node: str
 
 /** The node attribute by which the agent has declared a node's copy fit for promotion, if it has. */
 export function promotionScore(cib: Cib, { primitive }: DrbdClone, node: string): XmlElement | undefined {
-  return nodeStates(cib, node)
-    .flatMap((state) => descendants(state, 'nvpair'))
-    .find(
-      ({ attributes }) => attributes.name === `master-${primitive.attributes.id}` && !attributes.value?.startsWith('-'),
-    );
+  const name = `master-${primitive.attributes.id}`;
+  return attributesOfNode(cib, node).find(({ attributes: one }) => one.name === name && !one.value?.startsWith('-'));
 }

@@ -1,7 +1,7 @@
 import { splitAlias } from '../../host/network/interfaces';
 import { canonicalIp, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
-import { type Cib, isFalse, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import { type Cib, isFalse, metaOf, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { isAddressId, type SiteUnit, unitPrefix } from '../configuration/followers';
 import { groupId, provider } from '../configuration/model';
 import { vip } from '../configuration/resources';
@@ -40,6 +40,6 @@ export function registeredUnits(cib: Cib): (SiteUnit & { readonly id: string })[
   return primitives(cib).flatMap((resource) => {
     const { id = '', class: standard, type = '' } = resource.attributes;
     if (!id.startsWith(unitPrefix) || standard !== 'systemd') return [];
-    return [{ id, name: type, critical: !isFalse(valuesOf(resource, 'meta_attributes').critical) }];
+    return [{ id, name: type, critical: !isFalse(metaOf(resource).critical) }];
   });
 }

@@ -10,10 +10,11 @@ import {
   isFalse,
   isStoppedByRole,
   isTrue,
+  metaOf,
   valuesOf,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { epochSecondsOf } from '../../pacemaker/time';
+import { epochSecondsOf, localTime } from '../../pacemaker/time';
 import { isBesideGroup } from '../configuration/followers';
 import { filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
@@ -46,18 +47,12 @@ const ownIds: readonly string[] = [groupId, ...resourceDefinitions.map(({ name }
 
 /** The group and those of its resources that are stopped by target-role. */
 export function stoppedOnPurpose(cib: Cib): string[] {
-  return [...ownIds, ...furtherPartIds(cib)].filter((id) => {
-    const element = findResource(cib, id);
-    return element && isStoppedByRole(element);
-  });
+  return [...ownIds, ...furtherPartIds(cib)].filter((id) => isStoppedByRole(findResource(cib, id)));
 }
 
 /** The resources whose fail counts xcatha-retry.timer may clear, in start order. None where it is turned off. */
 export function retriedResources(cib: Cib): string[] {
-  const setting = (id: string): string | undefined => {
-    const element = findResource(cib, id);
-    return element && valuesOf(element, 'meta_attributes')[retryAttribute];
-  };
+  const setting = (id: string) => metaOf(findResource(cib, id))[retryAttribute];
   if (isFalse(setting(groupId))) return [];
   return [
     ...(isTrue(setting(filesystemId)) ? [filesystemId] : []),
@@ -121,13 +116,9 @@ export function isSameMove(one: Pick<MoveConstraint, 'resource' | 'way' | 'node'
 
 /** Describes another move that is in the way, and what to do about it. */
 export function otherMoveText({ id, resource, way, node, ends }: MoveConstraint): string {
-  const move = `another move of ${resource} ${way === 'to' ? 'to' : 'away from'} ${node}`;
-  const advice = `clear it with ${remedyText({ clear: resource })}`;
-  if (ends === undefined) {
-    const cause = way === 'to' ? move : `a ban or ${move}`;
-    return `${cause} has set the constraint ${id}, which does not expire: if it is no longer wanted, ${advice}`;
-  }
-  return `${move} (${id}) is under way, or was left behind: wait for it, or ${advice}`;
+  const move = way === 'to' ? `another move of ${resource} to` : `a ban or another move of ${resource} away from`;
+  const end = ends === undefined ? 'does not expire:' : `expires at ${localTime(ends)}: wait for the move, or,`;
+  return `${move} ${node} has set the constraint ${id}, which ${end} if it is no longer wanted, clear it with ${remedyText({ clear: resource })}`;
 }
 
 /** In an opt-in cluster a newly registered resource would start nowhere. */

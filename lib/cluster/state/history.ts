@@ -32,7 +32,8 @@ export function operations(cib: Cib): OperationRecord[] {
   return allOperations(cib).filter(({ task, code }) => lifecycleTasks.includes(task) && code !== pendingCode);
 }
 
-function allOperations(cib: Cib): OperationRecord[] {
+/** Also those that have not ended. */
+export function allOperations(cib: Cib): OperationRecord[] {
   return nodeStates(cib).flatMap((node) =>
     descendants(node, 'lrm_resource').flatMap((resource) =>
       childrenOf(resource, 'lrm_rsc_op').map(({ attributes }) =>
@@ -44,11 +45,6 @@ function allOperations(cib: Cib): OperationRecord[] {
 
 /** PCMK_OCF_UNKNOWN: the operation was begun, its result is not known yet. */
 export const pendingCode = 193;
-
-/** Starts that were begun and have not ended. */
-export function startsUnderWay(cib: Cib): { readonly node: string; readonly resource: string }[] {
-  return allOperations(cib).filter(({ task, code }) => task === 'start' && code === pendingCode);
-}
 
 /** Reads the attributes that an operation (lrm_rsc_op) has in the CIB. */
 export function parseOperation(node: string, resource: string, attributes: XmlElement['attributes']): OperationRecord {
@@ -68,31 +64,31 @@ export function parseOperation(node: string, resource: string, attributes: XmlEl
 
 /** How often each resource has failed on each node since the last cleanup. */
 export function failCounts(cib: Cib): { readonly node: string; readonly resource: string; readonly count: string }[] {
-  return nodeStates(cib).flatMap((node) =>
-    descendants(node, 'nvpair').flatMap(({ attributes: { name = '', value = '' } }) => {
+  return nodeStates(cib).flatMap((state) =>
+    descendants(state, 'nvpair').flatMap(({ attributes: { name = '', value: count = '' } }) => {
       const resource = /^fail-count-(.*?)(#.*)?$/.exec(name)?.[1];
-      return resource === undefined || value === '0'
-        ? []
-        : [{ node: node.attributes.uname ?? '', resource, count: value }];
+      return resource && count !== '0' ? [{ node: state.attributes.uname ?? '', resource, count }] : [];
     }),
   );
 }
 
 /**
- * Whether the last failed result of a monitor is outdated: the same monitor has succeeded since, or the resource was restarted. The
- * cluster keeps the old result until a cleanup.
+ * Whether the last failed result of a monitor is outdated: the same monitor has succeeded since, or the resource was restarted. A probe is
+ * never repeated, and comes before all else, so any other result replaces it. The cluster keeps the old result until a cleanup.
  */
 export function isFailureOutdated(
   said: { readonly resource: string; readonly node: string; readonly interval: number },
   history: readonly OperationRecord[],
 ): boolean {
   const own = history.filter(({ resource, node }) => resource === said.resource && node === said.node);
+  if (said.interval === 0) return !own.every(isProbe);
   const isSame = ({ task, interval }: OperationRecord) => task === 'monitor' && interval === said.interval;
-  // Two degraded monitors overwrite the same entry in turn, so the CIB may have been read while it held the other one's result.
-  const failed = own.filter(({ task, interval, code }) => task === 'monitor' && interval > 0 && code !== 0);
-  const last = Math.max(0, ...(failed.some(isSame) ? failed.filter(isSame) : failed).map(({ since }) => since));
+  // The monitors share one entry for their failures, which the other one may have overwritten since.
+  const last = latest(own.filter(({ task, code }) => task === 'monitor' && code !== 0))?.since ?? 0;
   return own.some((one) => one.code === 0 && one.since > last && (one.task === 'start' || isSame(one)));
 }
+
+export const isProbe = ({ task, interval }: OperationRecord) => task === 'monitor' && interval === 0;
 
 /** Returns the operation that began last. */
 export function latest(operations: readonly OperationRecord[]): OperationRecord | undefined {
@@ -122,6 +118,6 @@ export function groupStarts(history: readonly OperationRecord[], node: string): 
 }
 
 /** A node that has lost power has no stop on record, but its probe after the boot finds the resource stopped. */
-function showsStopped({ task, interval, code }: OperationRecord): boolean {
-  return task === 'stop' || (task === 'monitor' && interval === 0 && code === 7);
+export function showsStopped(last: OperationRecord | undefined): boolean {
+  return !last || last.task === 'stop' || (isProbe(last) && last.code === 7);
 }

@@ -12,7 +12,7 @@ export interface Notice {
   /** Whether `at` has sub-second precision, which libqb before 2.0 does not log. */
   readonly exact: boolean;
   readonly what: (typeof notices)[number][0];
-  /** The node; for a constraint, its id; empty for `began` and `registered`. */
+  /** The node; for a constraint, its id; empty for `began`, `registered` and `enabled`. */
   readonly subject: string;
   /** For `lost`: its state until then. For `unclean`: the reason. For `fenced`: the action, the node that did it, and who asked for it. */
   readonly details?: readonly string[];
@@ -59,12 +59,14 @@ const relevantLines = [
   '"standby"|-standby',
   'cli-(ban|prefer)-(g-)?xcat',
   '<group id="g-xcat"',
+  'g-xcat.*target-role',
   'lrm_rsc_op.*xcat-[a-z0-9.-]+_last_(failure_)?0',
 ].join('|');
 
 /** Reads the log of `node`, which is this one. Never throws. */
 export async function clusterLog(cib: Cib, node: string, now: Date): Promise<ClusterLog> {
-  const log = parseLog(await searchLog(relevantLines), nodeNames(cib), now);
+  const namesById = new Map(listedNodes(cib).map(({ attributes: { id = '', uname = '' } }) => [id, uname]));
+  const log = parseLog(await searchLog(relevantLines), namesById, now);
   return { ...log, operations: await withWholeReasons(log.operations, node) };
 }
 
@@ -95,14 +97,9 @@ function latestFiles(): string[] {
   return newestFirst.slice(0, 2).reverse();
 }
 
-/** The nodes' names by the numbers that the CIB has for them. */
-function nodeNames(cib: Cib): ReadonlyMap<string, string> {
-  return new Map(listedNodes(cib).map(({ attributes: { id = '', uname = '' } }) => [id, uname]));
-}
-
 const daySeconds = 86_400;
 /** The tolerance between an operation's end time on its own node and the time at which another node logs it. */
-const logDelaySeconds = 3;
+export const logDelaySeconds = 3;
 
 const notices = [
   // Pacemaker started on the node that writes the log.
@@ -121,6 +118,8 @@ const notices = [
   ['constraint', /^\+\+ .*<rsc_location id="(cli-(?:ban|prefer)-(?:g-)?xcat[^"]*)"/],
   // The group was added to the configuration.
   ['registered', /^\+\+ .*<group id="g-xcat"()/],
+  // The group is no longer stopped by its target-role.
+  ['enabled', /^(?:-- (?=.*\]$)|\+ (?=.*@value=Started)).*'g-xcat'\]\/meta_attributes.*target-role'\]()/],
   ['standby', /^\+\+ .*<nvpair id="nodes-(\d+)-standby".* value="(?:on|true)"/],
   ['standby', /^\+ .*\[@id='nodes-(\d+)-standby'\]: .*@value=(?:on|true)\b/],
 ] as const;

@@ -1,10 +1,11 @@
 import { ReturnCode } from '../../ocf/return-codes';
 import { type Cib, findResource, primitives } from '../../pacemaker/cib';
+import { withoutInstance } from '../../pacemaker/crm-mon';
 import { pingId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { storageIds } from './dependencies';
 import { followerIds, furtherPartIds, registeredUnits } from './followers';
-import { operations } from './history';
+import { isProbe, operations } from './history';
 
 // Pacemaker probes each resource once when a node joins. "Not installed" then bans the resource from that node until it is probed again.
 // It is no failure: crm_mon shows it only once the resource can run nowhere, and neither a cleanup nor failure-timeout clears it.
@@ -30,8 +31,6 @@ export function relatedIds(cib: Cib): string[] {
 /** Those of `ids` that their last probe has banned from a node. An invalid parameter has the same effect. */
 export function bannedByProbe(cib: Cib, node: string, ids: readonly string[]): string[] {
   const bans: readonly number[] = [ReturnCode.installed, ReturnCode.arguments];
-  const probes = operations(cib).filter(
-    (one) => one.node === node && one.task === 'monitor' && one.interval === 0 && bans.includes(one.code),
-  );
-  return ids.filter((id) => probes.some(({ resource }) => resource.replace(/:\d+$/, '') === id));
+  const probes = operations(cib).filter((one) => one.node === node && isProbe(one) && bans.includes(one.code));
+  return ids.filter((id) => probes.some(({ resource }) => withoutInstance(resource) === id));
 }

@@ -1,9 +1,13 @@
+import { anyAnswersPing } from '../../host/network/neighbours';
 import { type ClusterAccess, queryCib } from '../../pacemaker/access';
-import { type ClusterState, clusterState, type FailedAction, type ResourceStatus } from '../../pacemaker/crm-mon';
+import { type Cib, primitives } from '../../pacemaker/cib';
+import type { ClusterState, FailedAction, ResourceStatus } from '../../pacemaker/crm-mon';
+import { clusterState, resourceStatus } from '../../pacemaker/crm-mon';
 import { isAddressId, unitPrefix } from '../configuration/followers';
 import { groupId } from '../configuration/model';
-import { network, shareddata } from '../configuration/resources';
-import { startsUnderWay } from './history';
+import { network, shareddata, vip } from '../configuration/resources';
+import { registeredParameters } from './group';
+import { allOperations, latest, pendingCode, showsStopped } from './history';
 
 export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../../pacemaker/crm-mon';
 
@@ -17,6 +21,10 @@ export interface Situation extends ClusterState {
   readonly units: readonly ResourceStatus[];
   /** The node on which all of `resources` are started. */
   readonly activeNode: string | undefined;
+  /** The node that has left the cluster while the group was unmanaged there. The role of such a resource is `Unknown`. */
+  readonly absentNode?: string | undefined;
+  /** Whether the virtual address still answers without that node, as when only Pacemaker was stopped there. */
+  readonly isAddressUp?: boolean;
 }
 
 /** A failed action, in one line. */
@@ -24,33 +32,54 @@ export function failedText({ resource, task, node, reason, meaning }: FailedActi
   return `${task} of ${resource} on ${node}: ${reason || meaning}`;
 }
 
-/**
- * Returns the state of the cluster, including stopped resources. A resource with a pending start gets the role `Starting`. crm_mon reports
- * it as `Started` if a monitor on its previous node is also recorded as pending, as happens after a degraded result.
- * @throws Failure `cluster-down`, `unreadable-xml`.
- */
+/** Returns the state of the cluster, including stopped resources. @throws Failure `cluster-down`, `unreadable-xml`. */
 export async function clusterSituation(access: ClusterAccess = {}): Promise<Situation> {
-  const situation = situationOf(await clusterState(['--inactive', '--fence-history=2'], access));
-  if (!situation.resources.some(({ pending }) => pending)) return situation;
-  const starts = startsUnderWay(await queryCib(access));
-  const isStarting = ({ id, nodes }: ResourceStatus) =>
-    starts.some(({ resource, node }) => resource === id && nodes.includes(node));
-  const resources = situation.resources.map((resource) =>
-    isStarting(resource) ? { ...resource, role: 'Starting' } : resource,
-  );
-  return { ...situation, resources, activeNode: activeNodeOf(resources) };
+  const state = await clusterState(['--inactive', '--fence-history=2'], access);
+  if (state.nodes.every(({ isMember }) => isMember) && !state.resources.some(({ pending }) => pending))
+    return situationOf(state);
+  const cib = await queryCib(access);
+  const situation = situationOf({ ...state, resources: correctedResources(state, cib) });
+  const ip = situation.absentNode && registeredParameters(cib)?.[vip.name]?.ip;
+  return ip ? { ...situation, isAddressUp: await anyAnswersPing([ip]) } : situation;
+}
+
+/**
+ * Corrects crm_mon from the CIB. It calls an unmanaged resource `Started` on a node that has left, and up to 2.1.5 omits a group or clone
+ * of such resources. A pending start is `Started` too, if a monitor on the previous node is still pending after a degraded result.
+ */
+function correctedResources({ nodes: all, resources }: ClusterState, cib: Cib): ResourceStatus[] {
+  const absent = all.flatMap(({ name, isMember }) => (isMember ? [] : name));
+  const history = allOperations(cib).filter(({ interval }) => interval === 0);
+  const on = (id: string, node: string) => history.filter((one) => one.resource === id && one.node === node);
+  const omitted = primitives(cib)
+    .map(resourceStatus)
+    .filter(({ id }) => !resources.some((one) => one.id === id))
+    .map((one) => ({ ...one, nodes: absent.filter((node) => !showsStopped(latest(on(one.id, node)))) }));
+  return [...resources, ...omitted].map((one) => {
+    const { id, managed, nodes } = one;
+    const isLeft = !managed && nodes.length > 0 && nodes.every((node) => absent.includes(node));
+    const isStarting = nodes.some((node) => on(id, node).some((op) => op.task === 'start' && op.code === pendingCode));
+    return { ...one, role: isLeft ? 'Unknown' : isStarting ? 'Starting' : one.role };
+  });
 }
 
 export function situationOf(state: ClusterState): Situation {
   const resources = state.resources.filter(({ group }) => group === groupId);
-  const addresses = state.resources.filter(({ id, group }) => isAddressId(id) && group !== groupId);
-  if (resources.length > 0) resources.splice(1, 0, ...addresses);
-  const beside = state.resources.find(({ id, group }) => id === network.name && group !== groupId);
-  // List xcat-network after the data, in start order.
-  if (beside && resources.length > 0)
-    resources.splice(resources.findIndex(({ id }) => id === shareddata.name) + 1, 0, beside);
+  const beside = state.resources.filter(({ group }) => group !== groupId && resources.length > 0);
+  // In start order: further addresses after the main one, and xcat-network after the data.
+  resources.splice(1, 0, ...beside.filter(({ id }) => isAddressId(id)));
+  const afterData = resources.findIndex(({ id }) => id === shareddata.name) + 1;
+  resources.splice(afterData, 0, ...beside.filter(({ id }) => id === network.name));
   const units = state.resources.filter(({ id }) => id.startsWith(unitPrefix));
-  return { ...state, resources, allResources: state.resources, units, activeNode: activeNodeOf(resources) };
+  const absentNode = resources[0]?.role === 'Unknown' ? resources[0].nodes[0] : undefined;
+  return { ...state, resources, allResources: state.resources, units, activeNode: activeNodeOf(resources), absentNode };
+}
+
+/** Why the cluster cannot tell whether the management node runs. Undefined if it can. */
+export function whyUnknown({ nodes, resources, absentNode, isAddressUp }: Situation): string | undefined {
+  const lost = nodes.find(({ name, unclean }) => unclean && name === resources[0]?.nodes[0]);
+  if (lost) return `it ran on ${lost.name}, which has failed and is not yet fenced`;
+  return isAddressUp ? `it ran on ${absentNode}, which has left the cluster; its address still answers` : undefined;
 }
 
 /** The one node where every resource is started, or undefined. */

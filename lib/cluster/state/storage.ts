@@ -1,14 +1,7 @@
 import { Failure } from '../../ocf/failure';
-import {
-  type Cib,
-  descendants,
-  filesystemResources,
-  findResource,
-  isTrue,
-  valuesOf,
-  type XmlElement,
-} from '../../pacemaker/cib';
+import { type Cib, filesystemResources, findResource, isTrue, metaOf, type XmlElement } from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
+import { enclosing, primitivesOf } from './dependencies';
 import type { Situation } from './situation';
 
 /**
@@ -20,7 +13,7 @@ import type { Situation } from './situation';
 export function resolveStorage(text: string, cib: Cib, directory?: string): Storage {
   const wanted = readStorage(text);
   const named = findResource(cib, wanted.id);
-  if (!named || !isResource(named)) {
+  if (!named || !['primitive', 'group', 'clone', 'master', 'bundle'].includes(named.name)) {
     throw new Failure('after-unknown', `--after ${wanted.id}: the cluster has no resource of that name`);
   }
   if (isFencing(named)) {
@@ -47,19 +40,10 @@ export function resolveStorage(text: string, cib: Cib, directory?: string): Stor
   return { id: resource.attributes.id ?? wanted.id, promoted: promotable, oldRoles: hasOldRoles(cib) };
 }
 
-function isResource(element: XmlElement): boolean {
-  return ['primitive', 'group', 'clone', 'master', 'bundle'].includes(element.name);
-}
-
 /** Whether the element is a fencing device, or a group or clone of fencing devices. */
 function isFencing(element: XmlElement): boolean {
-  const primitives = element.name === 'primitive' ? [element] : descendants(element, 'primitive');
+  const primitives = primitivesOf(element);
   return primitives.length > 0 && primitives.every((primitive) => primitive.attributes.class === 'stonith');
-}
-
-/** The groups and clones around a resource, from the inside out. */
-function enclosing({ parent }: XmlElement): XmlElement[] {
-  return parent && parent.name !== 'resources' ? [parent, ...enclosing(parent)] : [];
 }
 
 function cloneAround(element: XmlElement): XmlElement | undefined {
@@ -68,9 +52,7 @@ function cloneAround(element: XmlElement): XmlElement | undefined {
 
 /** `master` is how Pacemaker 1.1 wrote a promotable clone; 2.x still reads it. */
 export function isPromotable(element: XmlElement): boolean {
-  return (
-    element.name === 'master' || (element.name === 'clone' && isTrue(valuesOf(element, 'meta_attributes').promotable))
-  );
+  return element.name === 'master' || (element.name === 'clone' && isTrue(metaOf(element).promotable));
 }
 
 /** Before pacemaker-3.7 the schema knows the role Promoted by its old name, Master, only. */
@@ -90,10 +72,9 @@ export function filesystemsOf(cib: Cib, directory: string): string[][] {
 
 /** The nodes on which any part of a resource is active or, for a promotable clone, promoted. */
 export function nodesRunning(resource: XmlElement, { allResources }: Situation): string[] {
-  const ids = [resource, ...descendants(resource, 'primitive')].map(({ attributes }) => attributes.id);
-  const instances = allResources
-    .filter(({ id }) => ids.includes(id.replace(/:\d+$/, '')))
-    .filter(({ role }) => !isPromotable(resource) || role === 'Promoted' || role === 'Master');
+  const ids = primitivesOf(resource).map(({ attributes }) => attributes.id);
+  const counts = (role: string) => !isPromotable(resource) || role === 'Promoted' || role === 'Master';
+  const instances = allResources.filter(({ id, role }) => ids.includes(id) && counts(role));
   return [...new Set(instances.flatMap(({ nodes }) => nodes))];
 }
 

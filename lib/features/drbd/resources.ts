@@ -8,11 +8,11 @@ import {
   filesystemId,
   settingSet,
 } from '../../cluster/configuration/model';
+import { clusterSituation, type ResourceStatus } from '../../cluster/state/situation';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
-import { clusterState } from '../../pacemaker/crm-mon';
 import { drbdResource } from './resource-file';
 
 /** The resource of LINBIT's agent, and the promotable clone around it. */
@@ -79,10 +79,8 @@ export function drbdObjects(cib: Cib): XmlElement[] {
 export async function unregisterDrbd(stopBy: Deadline): Promise<void> {
   if (drbdObjects(await queryCib()).length === 0) return;
   await writeStopped(drbdCloneId, true);
-  const isStopped = async (): Promise<boolean> =>
-    (await clusterState()).resources.every(
-      ({ id, nodes }) => nodes.length === 0 || ![drbdId, filesystemId].includes(id.replace(/:\d+$/, '')),
-    );
+  const runs = ({ id, nodes }: ResourceStatus) => nodes.length > 0 && [drbdId, filesystemId].includes(id);
+  const isStopped = async () => !(await clusterSituation()).allResources.some(runs);
   if (!(await waitUntil(isStopped, stopBy, 1000)))
     throw new Failure('cluster-wait', `stopping ${drbdCloneId}: not in time`);
   const cib = await queryCib();

@@ -13,7 +13,7 @@ export function failedDeviceFindings(cluster: Cluster): Finding[] {
   const { cib, situation } = cluster;
   const devices = fencingState(cib).enabled ? readDevices(cib).filter(({ isEnabled }) => isEnabled) : [];
   const failed = devices.flatMap((device) => {
-    const running = situation.allResources.filter((one) => one.id.replace(/:\d+$/, '') === device.id && isStarted(one));
+    const running = situation.allResources.filter((one) => one.id === device.id && isStarted(one));
     // A restart of the fencer fails the monitors of all devices, and says nothing about them.
     const isOver = ({ node, reason }: FailedAction) =>
       running.some(({ nodes }) => nodes.includes(node) || reason === 'Lost connection to fencer');

@@ -134,7 +134,7 @@ export const groupChecks: readonly Check[] = [
       ? 'moves back to that node as soon as it can, a second outage after each failure there'
       : 'cannot fail over to that node';
     const clear = [...new Set(left.map(({ resource }) => resource))].map((id) => ({ clear: id }));
-    const advice = remedy`left by a move; until it is cleared the management node ${effect}: ${clear}`;
+    const advice = remedy`left by a move or a ban; until it is cleared the management node ${effect}: ${clear}`;
     return warning(ids, advice);
   }),
 ];

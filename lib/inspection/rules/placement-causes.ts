@@ -20,6 +20,7 @@ import {
   propertyEntry,
   type XmlElement,
 } from '../../pacemaker/cib';
+import { withoutInstance } from '../../pacemaker/crm-mon';
 import type { Cluster } from '../facts/cluster';
 
 // What in a CIB can keep the management node off a node, and how to describe it. Nothing here decides: a suspect is reported only if the
@@ -66,10 +67,6 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
       return suspect([id], warning(`${node} cannot take over because of the fail count of ${id}`, advice));
     }),
   ];
-}
-
-function withoutInstance(id: string): string {
-  return id.replace(/:\d+$/, '');
 }
 
 /** Whether a node is still banned by a probe that returned "not installed". */

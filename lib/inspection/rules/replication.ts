@@ -204,7 +204,7 @@ function survivorFinding(cluster: Cluster, replication: Replication): Finding | 
 }
 
 function instances({ situation }: Cluster, { primitive }: DrbdClone): ResourceStatus[] {
-  return situation.allResources.filter(({ id }) => id.replace(/:\d+$/, '') === primitive.attributes.id);
+  return situation.allResources.filter(({ id }) => id === primitive.attributes.id);
 }
 
 /** The nodes that may be writing to their copy. A node that has failed is about to be fenced. */

@@ -1,6 +1,5 @@
-import { groupFailures, neededIds } from '../../cluster/state/failures';
-import { failCounts } from '../../cluster/state/history';
-import { failedText, isStarted } from '../../cluster/state/situation';
+import { groupFailures } from '../../cluster/state/failures';
+import { failedText, isStarted, whyUnknown } from '../../cluster/state/situation';
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { NotApplicable } from '../fact';
@@ -14,6 +13,8 @@ export const runningChecks: readonly Check[] = [
     const cluster = registeredCluster(facts);
     const { situation } = cluster;
     if (situation.activeNode !== undefined) return ok(`on ${situation.activeNode}`);
+    if (situation.absentNode)
+      return problem(whyUnknown(situation) ?? 'the management node does not run', 'see cluster-in-charge');
     const places = situation.resources.map(
       ({ id, role, nodes }) => `${id} ${role}${nodes.length > 0 ? ` on ${nodes.join(' and ')}` : ''}`,
     );
@@ -34,14 +35,11 @@ export const runningChecks: readonly Check[] = [
   }),
   check('group-failures', 'no action of a resource has failed', (facts) => {
     const cluster = registeredCluster(facts);
-    const { failed } = groupFailures(cluster);
-    const counts = failCounts(cluster.cib).filter(({ resource }) => neededIds(cluster).includes(resource));
+    const { failed, counts } = groupFailures(cluster);
     if (failed.length === 0 && counts.length === 0) return ok('no failed action and no fail count');
     const evidence = [
       ...failed.map(failedText),
-      ...counts
-        .filter(({ resource, node }) => !failed.some((one) => one.resource === resource && one.node === node))
-        .map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
+      ...counts.map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
     ];
     const ids = [...failed, ...counts].map(({ resource }) => resource);
     const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupWithStorage(cluster.cib, ids)}`;

@@ -101,7 +101,7 @@ function deviceFault(
   const { id, kind, params, isEnabled } = device;
   const cannot = `${lost} cannot be fenced`;
   const survivors = situation.nodes.flatMap(({ name, online }) => (online && name !== lost ? [name] : []));
-  const isInstance = (one: ResourceStatus) => one.id.replace(/:\d+$/, '') === id;
+  const isInstance = (one: ResourceStatus) => one.id === id;
   const instances = situation.allResources.filter(isInstance);
   // Diskless SBD needs no running resource.
   if (kind === 'watchdog') return undefined;

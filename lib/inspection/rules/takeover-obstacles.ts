@@ -133,7 +133,12 @@ export function groupObstacles({ cib, situation }: GroupState, corosync?: string
   if (cib.configuration.parent?.attributes['have-quorum'] === '0' && !ignoresQuorum(cib))
     found.push({ ...noQuorumFinding({ cib, situation }, corosync), id: 'no-quorum' });
   const unmanaged = unmanagedFinding(situation);
-  if (unmanaged) found.push({ ...unmanaged, id: 'group-unmanaged' });
+  const node = situation.absentNode;
+  if (unmanaged && node) {
+    const evidence = `${node} has left the cluster while it ran the management node, and ${unmanaged.evidence}`;
+    const advice = remedy`${unmanaged.remedy ?? ''}; the cluster then starts it, and first fences ${node} unless that has rejoined`;
+    found.push({ ...problem(evidence, advice), id: 'group-unmanaged' });
+  } else if (unmanaged) found.push({ ...unmanaged, id: 'group-unmanaged' });
   for (const id of stoppedOnPurpose(cib)) {
     found.push({ ...problem(`${id} has been stopped by an administrator`, { start: id }), id: 'group-stopped' });
   }
@@ -182,9 +187,10 @@ function unmanagedFinding({ resources, nodes, maintenanceMode }: Situation): Fin
       remedy`when the work is done, ${manage}, ${end}`,
     );
   }
-  const node = unmanaged[0] && inMaintenance(unmanaged[0]);
-  const finding = node && nodeFinding(node.name, node);
-  return finding && warning(`${finding.evidence}, so the management node does not move`, finding.remedy ?? '');
+  const node = unmanaged[0] && inMaintenance(unmanaged[0])?.name;
+  if (node === undefined) return undefined;
+  const end = remedy`when the work is done, ${{ endNodeMaintenance: node }}`;
+  return warning(`${node} is in maintenance, so the management node does not move`, end);
 }
 
 /** Whether the state of a node keeps it from running resources. */

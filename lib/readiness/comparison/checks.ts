@@ -1,6 +1,7 @@
 import { ageText, type Finding, mergeFindings, ok, warning } from '../../findings/finding';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import { type Check, check, clusterOrSkip, requireFinished } from '../../inspection/questions';
+import { clockToleranceSeconds } from '../../inspection/rules/agreement';
 import { comparisons, findingsOf, type HostComparison } from './comparisons';
 import { type Comparison, type ComparisonFacts, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';
@@ -90,8 +91,10 @@ function compareWithEach(
     const finding = judge(
       pairOf({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode, isForTakeover),
     );
-    const age = Math.max(0, facts.now.getTime() / 1000 - peer.at);
-    const evidence = `${finding.evidence} (its report is ${ageText(age)} old)`;
+    const past = facts.now.getTime() / 1000 - peer.at;
+    const age = Math.abs(past);
+    const dated = past < -clockToleranceSeconds ? `dated ${ageText(age)} in the future` : `${ageText(age)} old`;
+    const evidence = `${finding.evidence} (its report is ${dated})`;
     if (age < staleSeconds || finding.severity === 'warning') return { ...finding, evidence };
     return {
       severity: weight === 'note' ? 'skipped' : 'unknown',

@@ -84,7 +84,7 @@ async function freshComparison(cluster: Cluster | undefined, tables: TableScope 
 
 function isWorthAsking({ node, situation }: Cluster, own: Listing | undefined, peer: Peer): boolean {
   if ('obstacle' in peer) return peer.obstacle === 'damaged';
-  if (!own || Date.now() / 1000 - peer.at >= staleSeconds) return false;
+  if (!own || Math.abs(Date.now() / 1000 - peer.at) >= staleSeconds) return false;
   const pair = pairOf({ ...own, node }, { ...peer.listing, node: peer.node }, situation.activeNode);
   return findingsOf(comparisons, pair).some(
     ({ severity, pending = [] }) => pending.length > 0 || severity === 'warning' || severity === 'unknown',

@@ -171,6 +171,8 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
       await waitUntil(async () => (await probeResult(back, member)) !== undefined, 120_000, `${member} was probed`);
       t.equal(await probeResult(back, member), 7, `the probe of ${member} said that it does not run there`);
     }
+    const knowsCause = async () => (await site.lastMove(back)).why.endsWith('the cluster had lost it');
+    await t.resolves(waitUntil(knowsCause, 120_000, 'the node that was down shows the cause of the failover'));
     t.same(await daemons(), pids, 'xcatd and DNS were not restarted');
     const holders = observer.observations
       .filter(({ at }) => at >= since)

@@ -113,11 +113,14 @@ test('status reports each unhealthy state with its message and exit code', async
     {},
     {
       cib: (text) =>
-        text.replace('</constraints>', '<rsc_location id="cli-ban-g-xcat-on-mn1" rsc="g-xcat"/></constraints>'),
+        text.replace(
+          '</constraints>',
+          '<rsc_location id="cli-ban-g-xcat-on-mn1" rsc="g-xcat" node="mn1"/></constraints>',
+        ),
     },
   );
   t.equal(statusCode(banned), 1);
-  t.match(describeStatus(banned, plain, now), /\nnote +cli-ban-g-xcat-on-mn1 is left over/);
+  t.match(describeStatus(banned, plain, now), /\nnote +cli-ban-g-xcat-on-mn1 bans g-xcat from mn1/);
 
   for (const change of ['online="false"', 'standby="true"', 'unclean="true"', 'pending="true"']) {
     const [key = ''] = change.split('=');
@@ -222,13 +225,29 @@ test('the constraint of a move in progress is not reported as left over', async 
   const cib = (text: string) => text.replace('</constraints>', move);
   const starting = (text: string) => text.replace(/(id="xcat-db"[^>]*) role="Started"/, '$1 role="Starting"');
   t.same(notesOf(await report({}, { cib, mon: starting })), ['a move to mn1 is under way (cli-prefer-g-xcat)']);
-  t.match(notesOf(await report({}, { cib })), [/^cli-prefer-g-xcat is left over: /]);
+  t.match(notesOf(await report({}, { cib })), [/^cli-prefer-g-xcat holds g-xcat on mn1: /]);
   const ends = '<date_expression id="end" operation="lt" end="2099-11-25 05:00:00Z"/>';
   const timed = (text: string) =>
     cib(text).replace(/(score="INFINITY")\/>(<\/constraints>)/, `$1><rule id="r">${ends}</rule></rsc_location>$2`);
   t.match(notesOf(await report({}, { cib: timed })), [
-    /is under way, or was interrupted \(cli-prefer-g-xcat\): .*, crm resource clear g-xcat$/,
+    /^cli-prefer-g-xcat holds g-xcat on mn1 until 2099-11-2. [\d:]+: .*, crm resource clear g-xcat$/,
   ]);
+});
+
+test('a ban is not called a move, whether it expires or not, and whatever the group is doing', async (t) => {
+  const ban = (inside: string) => (text: string) =>
+    text.replace(
+      '</constraints>',
+      `<rsc_location id="cli-ban-g-xcat-on-mn1" rsc="g-xcat" node="mn1">${inside}</rsc_location>$&`,
+    );
+  for (const inside of ['', '<date_expression operation="lt" end="2099-11-25 05:00:00Z"/>']) {
+    for (const role of ['Starting', 'Stopped']) {
+      const mon = (text: string) => text.replace(/(id="xcat-db"[^>]*) role="Started"/, `$1 role="${role}"`);
+      const [note] = notesOf(await report({}, { cib: ban(inside), mon }));
+      t.match(note, /^cli-ban-g-xcat-on-mn1 bans g-xcat from mn1/);
+      t.notMatch(note, /move|interrupted/);
+    }
+  }
 });
 
 test('an interrupted removal is reported with the command that resumes it', async (t) => {

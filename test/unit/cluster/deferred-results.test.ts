@@ -9,5 +9,5 @@ test('the degraded attribute of a monitor whose interval has changed is ignored'
       <nvpair name="xcatha-degraded-xcat-network-20000" value="former"/>
       <nvpair name="xcatha-degraded-xcat-network-60000" value="current"/>
     </node_state></status></cib>`);
-  t.strictSame(deferredResults(cib), [{ resource: 'xcat-network', node: 'mn1', reason: 'current' }]);
+  t.strictSame(deferredResults(cib), [{ resource: 'xcat-network', interval: 60_000, node: 'mn1', reason: 'current' }]);
 });

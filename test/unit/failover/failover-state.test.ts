@@ -7,6 +7,7 @@ import { destinations, type FailoverState, isAsWanted, opposingMoves } from '../
 import type { Direction } from '../../../lib/failover/plan';
 import type { SimulationResult } from '../../../lib/inspection/facts/forecast';
 import { clusterNodes } from '../../../lib/pacemaker/cib';
+import { localTime } from '../../../lib/pacemaker/time';
 import { moveForecast } from '../check/samples';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../cluster/sources';
 import { parseSituation } from '../crm-mon';
@@ -168,7 +169,7 @@ test('another move in progress is reported and left alone', async (t) => {
   t.equal(id, 'move-under-way');
   t.equal(
     message,
-    'another move of g-xcat to mn1 (cli-prefer-g-xcat) is under way, or was left behind: wait for it, or clear it with crm resource clear g-xcat',
+    `another move of g-xcat to mn1 has set the constraint cli-prefer-g-xcat, which expires at ${localTime(Date.parse('2026-11-25T13:00:00Z') / 1000)}: wait for the move, or, if it is no longer wanted, clear it with crm resource clear g-xcat`,
   );
   t.equal(await failureOf(() => targets(found, 'deactivate')), 'move-under-way');
 });

@@ -78,3 +78,21 @@ test('a reason is not published if asking the CIB has used up the time', async (
   t.equal(await deferDegraded(monitor, 'reason', untilAsked), false);
   t.strictSame(cluster.ran, ['cibadmin']);
 });
+
+test('a monitor that is not pending publishes each new cause once, and again after a recovery', async (t) => {
+  const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
+  cluster.isPending = false;
+  const published = async (reason: string) => {
+    t.equal(await deferDegraded(monitor, reason, deadline), false);
+    return cluster.attributes.get(name);
+  };
+  t.equal(await published('http waits for 5 s'), 'http waits for 5 s');
+  t.equal(await published('http waits for 10 s'), 'http waits for 5 s', 'a new measurement causes no transition');
+  cluster.answers = false;
+  t.equal(await published('tftp is down'), 'http waits for 5 s');
+  cluster.answers = true;
+  t.equal(await published('tftp is down'), 'tftp is down', 'a failed update is retried');
+  await withdrawDegraded(monitor, deadline);
+  t.equal(cluster.attributes.size, 0);
+  t.equal(await published('tftp is down'), 'tftp is down');
+});

@@ -2,6 +2,7 @@ import { test } from 'tap';
 import { checkNamed } from '../../../lib/check/inspect';
 import { operations } from '../../../lib/cluster/state/history';
 import { isTestDue } from '../../../lib/daemons/compare';
+import { findingText } from '../../../lib/findings/finding';
 import { judgeComparison, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
 import type { Verdict } from '../../../lib/readiness/messages';
 import { type Needs, publicPorts, unknownNeeds } from '../../../lib/readiness/needs';
@@ -256,7 +257,7 @@ test('a verdict is valid until it is stale, and a missing one is reported only i
   t.equal(judged(40, { isCompared: undefined }), 'mn1 untested', 'an earlier release has compared too little');
   t.equal(judged(40, { isCompared: undefined, reasons: [fault] }), 'mn1 not-ready 40 room-here');
   t.equal(judged(500, {}), 'mn1 stale 500 nodes-reporting');
-  t.equal(judged(-5000, {}), 'mn1 stale 5000 nodes-reporting', 'the clock was set back');
+  t.equal(judged(-5000, {}), 'mn1 stale  nodes-reporting', 'the clock was set back');
   t.equal(judged(40, { at: start + 9000 }), 'mn1 ready 40', "the other node's clock does not count");
   t.equal(judged(40, { activeAt: start + 9000 }, ['mn1'], 'mn1'), 'mn1 ready 40');
   t.equal(judged(40), 'mn1 untested', 'just after a start');
@@ -268,6 +269,38 @@ test('a verdict is valid until it is stale, and a missing one is reported only i
     readinessOf(recorded, lossForecast(recorded), old, start + seconds).map(isExemptFromReporting),
   );
   t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
+});
+
+test('a missing verdict is explained only by what this node knows', async (t) => {
+  const recorded = await clusterOf();
+  const start = Math.max(...operations(recorded.cib).map(({ ended }) => ended));
+  const verdicts = new Map([['mn1', { ...good, at: start, activeAt: start }]]);
+  const said = (node: string, seconds: number, isTimerActive: boolean) => {
+    const published = { verdicts, testing: ['mn1'], isTimerActive };
+    const [one] = readinessOf({ ...recorded, node }, lossForecast(recorded), published, start + seconds);
+    return one.reasons.map((reason) => findingText(reason)).join();
+  };
+  const look = /systemctl status xcatha-compare.timer xcatha-compare$/;
+  for (const isActiveHere of [true, false]) t.match(said('mn2', 500, isActiveHere), /^the verdict of mn1 is late: /);
+  t.match(said('mn2', 500, true), look);
+  t.match(said('mn1', 500, true), /^the verdict of mn1 is late, although xcatha-compare.timer is active: /);
+  t.match(
+    said('mn1', 500, false),
+    /^xcatha-compare.timer does not run on mn1: .*systemctl start xcatha-compare.timer$/,
+  );
+  for (const node of ['mn1', 'mn2']) t.match(said(node, -7200, true), /^the verdict of mn1 is dated 2 h in the future/);
+  t.equal(said('mn2', -20, true), '', 'a small correction of the clock');
+});
+
+test('a cleanup just after a long start does not make the verdict late', async (t) => {
+  const end = 1_900_000_000;
+  const probe = `<lrm_rsc_op operation="monitor" interval="0" rc-code="0" last-rc-change="${end}"/>`;
+  const state = `<node_state uname="mn2"><lrm_resource id="xcat-services">${probe}</lrm_resource></node_state>`;
+  const cluster = await clusterOf({ cib: (text) => text.replace('</status>', `${state}$&`) });
+  const published = { verdicts: new Map([['mn1', { ...good, activeAt: end - 900 }]]), testing: ['mn1'] };
+  const stateAfter = (seconds: number) =>
+    readinessOf(cluster, lossForecast(cluster), published, end + seconds)[0].state;
+  t.strictSame([stateAfter(40), stateAfter(400)], ['untested', 'stale']);
 });
 
 test('a node that has rebooted and is not probed yet is not taken for an earlier release', async (t) => {

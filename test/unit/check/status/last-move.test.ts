@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { elapsedSeconds, type LastMove, lastMove } from '../../../../lib/check/status/last-move';
+import { elapsedSeconds, type LastMove, lastMove, recordedMove } from '../../../../lib/check/status/last-move';
 import { type OperationRecord, operations } from '../../../../lib/cluster/state/history';
 import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
 import type { FencingEvent } from '../../../../lib/cluster/state/situation';
@@ -441,18 +441,48 @@ test('a quick reboot of the only running node is not reported as a move from the
   t.match(reported('member'), { from: 'mn2', why: /the cluster had lost it$/ }, 'a member was lost');
 });
 
-test('a node that was down while the active node rebooted does not report a move from itself', async (t) => {
-  const rejoin = { what: 'began', subject: '', at: at + 100, exact: true } as const;
-  const probe = (ago: number) => operation('mn1', 'monitor', at - ago, { resource: 'fence-mn1', code: 7 });
-  const crashed = [operation('mn2', 'start', at - 5000), operation('mn1', 'start', at)];
-  const shutDown = [...crashed, operation('mn2', 'stop', at - 400)];
-  const unknown = { from: undefined, why: /^cause unknown: .* started on this node \(2026-11-25 04:08:07\)$/ };
-  t.match(lastMove([...crashed, probe(200)], [fenced], 'mn1', [rejoin]), unknown);
-  t.match(lastMove([...shutDown, probe(200)], [fenced], 'mn1', [rejoin]), unknown);
+/** How mn2, which has rejoined since, reports the start on mn1 if mn1 has published a move. */
+async function seenAfterRejoin(published: Partial<LastMove>, publisher = 'mn1') {
+  const situation = await parseSituation(recorded('crm_mon-fenced.xml'));
+  const cluster = { cib: await parseCib(recorded('cib-fenced.xml')), situation };
+  const log = { operations: [], notices: [{ what: 'began', subject: '', at: at + 100, exact: true }] };
+  const own = recordedMove(cluster, log, 'mn1');
+  return recordedMove(
+    cluster,
+    log,
+    'mn1',
+    new Map([[publisher, JSON.parse(JSON.stringify({ ...own, at: own.at + 0.4, ...published }))]]),
+  );
+}
 
-  const joined = { what: 'joined', subject: 'mn1', at: at - 203, exact: true } as const;
-  t.equal(lastMove([...crashed, probe(200)], [fenced], 'mn1', [joined, rejoin])?.from, 'mn2', 'it saw mn1 join');
-  t.equal(lastMove([...crashed, probe(9000)], [fenced], 'mn1', [rejoin])?.from, 'mn2', 'mn1 was up all the time');
-  t.equal(lastMove([...shutDown, probe(9000)], [], 'mn1', [rejoin])?.from, 'mn2');
-  t.equal(lastMove([...crashed, probe(-500)], [fenced], 'mn1', [rejoin])?.from, 'mn2', 'a later refresh');
+test('a node that was down while the active node rebooted does not report a move from itself', async (t) => {
+  const why = 'the cluster started without mn2';
+  const move = await seenAfterRejoin({ from: undefined, why });
+  t.strictSame([move.why, move.from, 'from' in move], [why, undefined, true], 'the key stays, for the JSON');
+});
+
+test('a node that was down shows the move that the active node has published, if that is the current one', async (t) => {
+  const why = 'mn2 was fenced: the cluster had lost it';
+  t.equal((await seenAfterRejoin({ why })).why, why);
+  t.match((await seenAfterRejoin({ why, at: at - 600 })).why, /^cause unknown/, 'an earlier move');
+  t.match((await seenAfterRejoin({ why }, 'mn2')).why, /^cause unknown/, 'a move to another node');
+});
+
+test('a start after a restore is not attributed to the failure before it, nor does a past failure give advice', async (t) => {
+  const reason =
+    '[no-manifest] /shared/xcat holds no xCAT data set; is it mounted? If the data is lost, run xcatha-setup restore';
+  const failure = operation('mn1', 'start', at - 40, { resource: 'xcat-shareddata', code: 1, reason });
+  const starts = [operation('mn1', 'start', at), operation('mn1', 'start', at + 1, { resource: 'xcat-shareddata' })];
+  const history = [failure, operation('mn1', 'stop', at - 35), ...starts];
+  const path = "/cib/configuration/resources/group[@id='g-xcat']/meta_attributes[@id='g-xcat-meta_attributes']";
+  const role = `${path}/nvpair[@id='g-xcat-meta_attributes-target-role']`;
+  const why = (change: string, time = '04:06:26.512') => {
+    const line = `Nov 25 ${time} mn1 pacemaker-based     [335] (cib_perform_op) \tinfo: ${change}`;
+    return lastMove(history, [], 'mn1', parseLog(line, new Map(), new Date('2026-11-26')).notices)?.why;
+  };
+  for (const change of [`-- ${role}`, `+  ${role}:  @value=Started`])
+    t.equal(why(change), 'started by an administrator or by a restore');
+  const failed = /^restarted in place: start of xcat-shareddata failed on mn1: .* holds no xCAT data set$/;
+  t.match(why(`+  ${role}:  @value=Stopped`), failed);
+  t.match(why(`-- ${role}`, '04:05:30.000'), failed, 'the failure came later');
 });

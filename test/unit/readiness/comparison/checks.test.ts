@@ -27,6 +27,8 @@ test('a verdict gives the age of the report, and an old report does not count as
   const synclists = (reports) => result('nodes-synclists', reports).then((one) => `${one?.state}: ${one?.evidence}`);
   t.equal(await synclists(comparison()), 'ok: 1 compared with mn1 (its report is 60 s old)');
   t.equal(await synclists(comparison({ at })), 'unknown: 1 compared with mn1 (its report is 24 h old)');
+  const ahead = comparison({ at: at + 2 * 86_400 });
+  t.equal(await synclists(ahead), 'unknown: 1 compared with mn1 (its report is dated 24 h in the future)');
   t.match(await synclists(comparison({ at }, { synclists: {} })), /^warning: .* 24 h old/);
 });
 
