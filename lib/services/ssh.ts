@@ -144,7 +144,7 @@ export function sshRules(addresses: readonly string[], sshd: SshdSettings): stri
 /** The state of the ssh service for the virtual addresses on this node. */
 export type SshState =
   | { readonly state: 'no-sshd' | 'masked' | 'no-nft' | 'absent' }
-  | { readonly state: 'stopped' | 'serving'; readonly addresses: readonly string[] };
+  | { readonly state: 'stopped' | 'serving'; readonly addresses: readonly string[]; readonly hasNoRule?: boolean };
 
 export async function sshState(deadline: Deadline): Promise<SshState> {
   if (!(await sshdRuns(deadline))) return { state: 'no-sshd' };
@@ -158,7 +158,8 @@ export async function sshState(deadline: Deadline): Promise<SshState> {
     systemctl('is-active'),
     run('nft', ['list', 'table', 'inet', table], { deadline }),
   ]);
-  return { state: answers.every(({ code }) => code === 0) ? 'serving' : 'stopped', addresses };
+  const hasNoRule = !answers[1].stdout.includes('tproxy');
+  return { state: answers.every(({ code }) => code === 0) ? 'serving' : 'stopped', addresses, hasNoRule };
 }
 
 function setting(name: 'HOST_KEYS' | 'ADDRESSES'): string[] {

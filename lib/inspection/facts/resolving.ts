@@ -11,6 +11,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt, Failure } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
+import { running } from '../../services/running';
 import { isEnabled, type SiteTable } from '../../xcat/client';
 import { readOwnTable } from './own-xcat';
 
@@ -28,7 +29,7 @@ export interface ResolvingFacts {
 export const loopAdvice =
   "put your site's name servers in its place, in site.forwarders and in named.conf, and run rndc reconfig; or for a dnsmasq, put no-resolv and server= lines into /etc/dnsmasq.conf on both hosts, and restart it";
 
-/** Undefined if no name server at `ip` serves xCAT's domain. @throws Failure `timeout`; system errors. */
+/** Undefined if no name server at `ip` serves xCAT's domain. @throws Failure `timeout`; Error if the cluster's named fails. */
 export async function resolvingFacts(
   ip: string,
   site: SiteTable,
@@ -39,6 +40,9 @@ export async function resolvingFacts(
   const primary = domain && (await primaryServerOf(domain, ip, deadline));
   const unfinished = new Failure('timeout', `the queries for ${domain} did not finish in time`);
   if (domain && !primary && deadline.passed()) throw unfinished;
+  const isExpected = running.all().some(({ services }) => services.some(({ name }) => name === 'named'));
+  if (domain && !primary && isExpected && !(await askNameServer(ip, domain, deadline)))
+    throw new Error(`the name server at ${ip} gives no answer for ${domain}, see services-running`);
   if (!primary) return undefined;
   const reachesNamed = async (server?: string) => (await primaryServerOf(domain, server, deadline)) === primary;
   const isHere = (address: string) => /^(127\.|::1$)/.test(address) || held.some((one) => sameIp(one.ip, address));

@@ -33,8 +33,7 @@ export const nameChecks: readonly Check[] = [
         const advice = valueIfKnown(facts.resolverObstacle) ? 'see names-resolver' : restart;
         return warning(lost.join('; '), advice);
       }
-      if ('why' in facts.resolving && facts.resolving.failure?.id === 'timeout') throw facts.resolving.failure;
-      const resolving = valueIfKnown(facts.resolving);
+      const resolving = valueOrSkip(facts.resolving);
       const unresolved = resolving && resolvingFinding(ip, setNameserver, resolving);
       if (unresolved) return unresolved;
       const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));

@@ -72,6 +72,8 @@ export const networkChecks: readonly Check[] = [
       const evidence = `${sshSocket} or its nftables rule is gone: ${ownKeyAt(addresses)}`;
       return warning(evidence, `systemctl restart ${sshSocket}; if that fails, see journalctl -u ${sshSocket}`);
     }
+    if (ssh.state === 'serving' && ssh.hasNoRule)
+      throw new NotApplicable(`ssh to ${listText(addresses)} is refused, because sshd's ListenAddress leaves it out`);
     const served = 'addresses' in ssh ? ssh.addresses : [];
     const missing = addresses.filter((ip) => !served.some((other) => sameIp(ip, other)));
     return missing.length > 0 ? warning(ownKeyAt(missing), setUp) : ok(`${sshSocket} serves ${listText(served)}`);

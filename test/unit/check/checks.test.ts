@@ -108,6 +108,17 @@ test('name resolution is unknown if its queries ran out of time', async (t) => {
   t.same(idsOf(checked({ ...(await goodFacts()), resolving }), 'unknown'), ['names-resolution']);
 });
 
+test('name resolution is unknown if its queries failed for any other reason', async (t) => {
+  const resolving = { why: 'ss ended with 1' };
+  t.same(idsOf(checked({ ...(await goodFacts()), resolving }), 'unknown'), ['names-resolution']);
+});
+
+test('vip-ssh is not ok if sshd listens on no virtual address, and gives no warning', async (t) => {
+  const ssh = { known: { state: 'serving', addresses: ['10.88.0.100'], hasNoRule: true } };
+  const result = checked({ ...(await goodFacts()), ssh }).find(({ id }) => id === 'vip-ssh');
+  t.match(result, { state: 'skipped', evidence: /ssh to 10\.88\.0\.100 is refused.*ListenAddress/ });
+});
+
 test('the record of a node that has left the cluster is ignored', async (t) => {
   const look = await goodFacts();
   const facts = 'known' in look.storage ? look.storage.known : undefined;

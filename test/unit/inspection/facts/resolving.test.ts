@@ -89,6 +89,24 @@ test('silence means that no name server runs only if there was time to wait', as
   await t.rejects(resolvingFacts(ip, site, [], Deadline.in(0)), { id: 'timeout' });
 });
 
+for (const [title, addresses] of [
+  ["it is an error if the cluster's named refuses or fails the queries", undefined],
+  ['it is no error if that named answers, but has no zone for the domain', []],
+] as const) {
+  test(title, async (t) => {
+    const { resolvingFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
+      '../../../../lib/services/running': { running: { all: () => [{ services: [{ name: 'named' }] }] } },
+      '../../../../lib/host/network/service-requests': {
+        primaryServerOf: async () => undefined,
+        askNameServer: async () => addresses,
+      },
+    });
+    const facts = resolvingFacts(ip, site, [], soon());
+    if (addresses) t.equal(await facts, undefined);
+    else await t.rejects(facts, /10\.0\.0\.100 gives no answer for xl\.test/);
+  });
+}
+
 test('the plan reads site.forwarders if named.conf will be generated', async (t) => {
   const { loopWarnings } = withDnsmasq(t, { files: { '/etc/named.conf': '' } });
   await startUnit('xcatd', soon());
