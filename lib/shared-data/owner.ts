@@ -7,6 +7,7 @@ import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
 import { sharedStorage, storageLimitMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
+import { attachedSet } from '../xcat/attached';
 import { recordsDirectory } from '../xcat/layout';
 
 /**
@@ -44,12 +45,12 @@ export function claimant(node: string): Claimant {
 }
 
 /**
- * The identity under which an action claims the data: the cluster's node name or, when run by hand, the static host name. The kernel's host
- * name may already be the virtual one.
+ * The identity under which an action claims the data: the cluster's node name. When run by hand, it is the name under which the data is
+ * attached, or else the static host name: the kernel's may already be the virtual one.
  */
 export function claimantFor(node: string | undefined): Claimant {
   if (node !== undefined) return { ...claimant(node), byCluster: true };
-  return claimant(staticHostname() ?? 'localhost');
+  return claimant(attachedSet()?.node ?? staticHostname() ?? 'localhost');
 }
 
 /** Whether this node owns the data now. @throws Failure `storage-*`. */

@@ -12,6 +12,7 @@ import { attachedBy, rememberAttached } from '../xcat/attached';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { localSet } from '../xcat/records/local-set';
 import { addToManifest, type Manifest, manifestFile } from '../xcat/records/manifest';
+import { claimantFor } from './owner';
 import { type DiskSpace, maintainReserve, measureSpace, needsRootBlocks, shareRootBlocks } from './reserve';
 import { detachPaths } from './stop';
 
@@ -134,7 +135,8 @@ export async function attachPaths(
   const noted = withMountDetails(attachments, mode, attachedBy(context.instance)?.attachments);
   // Where all is attached already, nothing is changed under the running services.
   const since = notAttached(attachments).length === 0 ? attachedBy(context.instance)?.since : undefined;
-  rememberAttached(context.instance, { directory, attachments: noted, leftOut, since });
+  const set = { node: claimantFor(context.node).node, directory, attachments: noted, leftOut };
+  rememberAttached(context.instance, { ...set, since });
   if (since !== undefined) return;
   try {
     if (attachments.some(({ path }) => path === configurationDirectory))
@@ -147,7 +149,7 @@ export async function attachPaths(
       attachments.map(({ path }) => path),
       deadline,
     );
-    rememberAttached(context.instance, { directory, attachments: noted, leftOut, since: uptimeSeconds() });
+    rememberAttached(context.instance, { ...set, since: uptimeSeconds() });
   } catch (error) {
     await detachPaths(attachments, deadline, log);
     throw error;

@@ -21,6 +21,8 @@ const memory = new ResourceMemory<AttachedSet>('shareddata', 'xcat-shareddata', 
 /** What a resource of xcat-shareddata attached on this node since this boot; written before the first path is touched. */
 export interface AttachedSet {
   readonly boot: string;
+  /** The name under which this node has claimed the data. Earlier releases did not record it. */
+  readonly node?: string | undefined;
   readonly directory: string;
   readonly attachments: readonly Attachment[];
   /** When all paths were attached, in seconds after boot; undefined until then, or if an earlier release attached them. */

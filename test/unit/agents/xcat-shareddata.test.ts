@@ -66,6 +66,15 @@ test('the data has an owner before the first path is attached, and until the las
   t.strictSame(ownerIn(mn1), ['mn1', 'released']);
 });
 
+test("a monitor that is run by hand finds the owner if /etc/hostname differs from the node's name", async (t) => {
+  const mn1 = machine(t, { files: { ...files, '/etc/hostname': 'host-a.example\n' } });
+  t.strictSame(await mn1.run(agent, 'start', parameters), success);
+  const byHand = { ...parameters, CRM_meta_on_node: '' };
+  for (const depth of [0, 10] as const) t.strictSame(await mn1.run(agent, 'monitor', byHand, depth), success);
+  fs.writeFileSync('/shared/.xcatha/owner.json', JSON.stringify({ node: 'mn2', boot: 'other', state: 'held' }));
+  t.match(await mn1.run(agent, 'monitor', byHand, 10), { code: 1, reason: /owner-lost.*held by node mn2/ });
+});
+
 test('if one path cannot be attached, start detaches the others', async (t) => {
   const mn1 = machine(t, { files });
   mn1.refuse('link /tftpboot to /shared/tftpboot');
