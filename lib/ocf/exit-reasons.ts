@@ -131,6 +131,7 @@ const table = {
   'make-failed': transient,
   'luggage-lost': degraded,
   'config-invalid': degraded,
+  'files-unreadable': degraded,
   'config-rejected': { ...degraded, cause: 'shared data' },
   'config-replaced': degraded,
   'zone-rejected': { ...degraded, cause: 'shared data' },

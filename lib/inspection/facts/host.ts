@@ -25,6 +25,7 @@ import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
 import { pendingRejection } from '../../services/actions/review-config';
+import { unreadableFiles } from '../../services/boot-access';
 import { catalogue } from '../../services/catalogue';
 import { notesOf } from '../../services/faults/notes';
 import { currentServices, serviceProblem } from '../../services/monitor/processes';
@@ -116,11 +117,14 @@ const setsXcatPath =
 /** Local files that back xCAT up on a schedule. Without xCAT's PATH, dumpxCATdb dumps nothing. Throws system errors. */
 export function backupJobFiles(): string[] {
   const environment = readLocalFile('/etc/environment') ?? '';
-  return filesIn(schedulePlaces).filter((file) => {
-    const text = readLocalFile(file) ?? '';
+  return jobFilesWith((text) => {
     if (/^[^#\n]*\bxcatha-setup\b[^#\n]*\sbackup\b/m.test(text)) return true;
     return /^[^#]*\bdumpxCATdb\b/m.test(text) && setsXcatPath.test(`${text}\n${environment}`);
   });
+}
+
+export function jobFilesWith(test: (text: string) => boolean): string[] {
+  return filesIn(schedulePlaces).filter((file) => test(readLocalFile(file) ?? ''));
 }
 
 /** Where distributions keep the boot-time configuration of network interfaces. */
@@ -240,10 +244,9 @@ export async function serviceFacts() {
       const loss = serviceProblem(service, { ...known, site }, listening);
       const { down, unanswered, refusal, replaced } = notesOf(resource)[name] ?? {};
       const rejection = loss && down ? down : await pendingRejection(service, site, deadline, refusal);
+      const unserved = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
       // Until a monitor has found the cause of a loss, both are shown.
-      const problems = [down ? undefined : loss, rejection ?? (loss ? undefined : unanswered)].flatMap(
-        (one) => one?.message ?? [],
-      );
+      const problems = [down ? undefined : loss, rejection ?? unserved].flatMap((one) => one?.message ?? []);
       return { name, units, problem: problems.join('; ') || undefined, ...(replaced && { notice: replaced.message }) };
     });
   };

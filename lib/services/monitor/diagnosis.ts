@@ -24,7 +24,7 @@ export interface ServiceFacts {
   readonly wasStopped?: boolean;
   /** The diagnosis of an earlier monitor on this loss. The deep monitor relies on it only if it cannot search for the cause. */
   readonly remembered?: Problem | undefined;
-  /** What the server would reject at its next start. */
+  /** What the server would reject at its next start, or may not read. */
   readonly objection?: Problem | undefined;
 }
 
@@ -84,9 +84,9 @@ export const serviceTable: readonly ServiceRow[] = [
     reason: ({ loss, remembered }) => loss && remembered,
   },
   {
-    when: 'It works, but would reject its edited configuration',
+    when: 'It works, but would reject its edited configuration, or may not read the files that nodes fetch',
     result: 'degraded',
-    ids: ['config-invalid', 'zone-rejected'],
+    ids: ['config-invalid', 'zone-rejected', 'files-unreadable'],
     reason: ({ problem, objection }) => !problem && objection,
   },
   {

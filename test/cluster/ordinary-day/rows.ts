@@ -111,7 +111,12 @@ const mistakes: Readonly<Record<string, Row>> = {
     breaks: ['xcat'],
     reported: /client-cred\.pem is missing/,
   },
-  'closed-install': { command: 'chmod 700 /install/', repair: 'chmod 755 /install/', breaks: ['http'] },
+  'closed-install': {
+    command: 'chmod 700 /install/',
+    repair: 'chmod 755 /install/',
+    breaks: ['http'],
+    reported: /http may not read \/install,/,
+  },
   // As by configuration management, whose template has the host's own name.
   'hosts-overwritten': {
     command: `save /etc/hosts; grep -w -e localhost -e mn1 hosts >/etc/hosts

@@ -1,0 +1,76 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Test, test } from 'tap';
+import { Deadline } from '../../../lib/ocf/deadline';
+import type * as BootAccess from '../../../lib/services/boot-access';
+import { unknownSite } from '../../../lib/xcat/client';
+
+const asRoot = { skip: process.getuid?.() !== 0 && 'only root can act as another user' };
+const [nobody, webGroup] = [65534, 4242];
+
+/** Real directories, linked to a shared one. The web server's worker and the TFTP server run as nobody. */
+function site(t: Test, tftpFlags?: string) {
+  const top = mkdtempSync(join(tmpdir(), 'xcatha-boot-'));
+  t.teardown(() => rmSync(top, { recursive: true }));
+  const at = (path: string) => join(top, path);
+  for (const path of ['install/postscripts', 'install/private', 'tftpboot'])
+    mkdirSync(at(`shared/${path}`), { recursive: true });
+  for (const name of ['install', 'tftpboot']) symlinkSync(at(`shared/${name}`), at(name));
+  execFileSync('chmod', ['-R', 'a+rX', top]);
+  const statuses = { '1/status': 'Uid:\t0\t0\nGid:\t0\t0\n', '2/status': `Uid:\t${nobody}\t0\nGid:\t${webGroup}\t0\n` };
+  const { unreadableFiles } = t.mockRequire<typeof BootAccess>('../../../lib/services/boot-access', {
+    '../../../lib/host/programs/unit-processes': { unitProcesses: () => [1, 2] },
+    '../../../lib/host/programs/processes': {
+      ...require('../../../lib/host/programs/processes'),
+      procText: (file) => statuses[file] ?? '',
+    },
+    '../../../lib/host/files/local-file': {
+      ...require('../../../lib/host/files/local-file'),
+      readLocalFile: () => `root:x:0:0::/:\nnobody:x:${nobody}:${nobody}::/:\n`,
+    },
+  });
+  const table = { ...unknownSite, installDirectory: at('install'), tftpDirectory: at('tftpboot'), tftpFlags };
+  const closedTo = async (name) => {
+    const problem = await unreadableFiles({ name, units: [name] }, table, Deadline.in(120_000));
+    return problem ? /may not read (.*), so/.exec(problem.message)[1].replaceAll(`${top}/`, '') : '';
+  };
+  return { at, closed: async () => [await closedTo('http'), await closedTo('tftp'), await closedTo('named')] };
+}
+
+for (const [path, ofHttp, ofTftp] of [
+  ['shared/install', 'shared/install', ''],
+  ['shared/tftpboot', 'shared/tftpboot', 'shared/tftpboot'],
+  ['shared/install/postscripts', 'shared/install/postscripts', ''],
+  ['shared/tftpboot/xcat', 'shared/tftpboot/xcat', 'shared/tftpboot/xcat'],
+  ['shared/tftpboot/xcat/xnba.kpxe', 'shared/tftpboot/xcat/xnba.kpxe', 'shared/tftpboot/xcat/xnba.kpxe'],
+  ['shared', 'shared', ''],
+]) {
+  test(`${path} is named if only root may read it, until chmod a+rX`, asRoot, async (t) => {
+    const { at, closed } = site(t);
+    mkdirSync(at('tftpboot/xcat'), 0o755);
+    writeFileSync(at('tftpboot/xcat/xnba.kpxe'), '');
+    execFileSync('chmod', ['go=', at(path)]);
+    t.strictSame(await closed(), [ofHttp, ofTftp, '']);
+    execFileSync('chmod', ['a+rX', at(path)]);
+    t.strictSame(await closed(), ['', '', '']);
+  });
+}
+
+test('an empty /tftpboot, a private directory, no listings and access by group are healthy', asRoot, async (t) => {
+  const { at, closed } = site(t);
+  chmodSync(at('install/private'), 0o700);
+  chmodSync(at('tftpboot'), 0o711);
+  chownSync(at('install'), 0, webGroup);
+  chmodSync(at('install'), 0o750);
+  t.strictSame(await closed(), ['', '', '']);
+});
+
+for (const flags of ['-l -s /tftpboot -u root', '--user root -s /tftpboot', '-lu root']) {
+  test(`the TFTP server's user is taken from "${flags}"`, asRoot, async (t) => {
+    const { at, closed } = site(t, flags);
+    chmodSync(at('tftpboot'), 0o700);
+    t.equal((await closed())[1], '');
+  });
+}
