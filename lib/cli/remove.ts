@@ -1,9 +1,11 @@
 import type { Command } from 'commander';
 import { planOf } from '../backup/restore/plan';
+import { findingMessage } from '../findings/render';
 import { Journal } from '../journal/journal';
 import type { Options } from '../options';
 import { checkPlan, performRemoval, plannedWarnings } from '../runner/runner';
 import type { RemovalContext } from '../runner/step';
+import { leftToAdministrator } from '../setup/after-removal';
 import { removalPlan } from '../setup/plan';
 import { lossesOf, prepareRemoval } from '../setup/removal';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
@@ -83,12 +85,13 @@ async function removal(context: RemovalContext): Promise<Change> {
   const { node, withoutStorage, takesData, attachments } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
+  const left = (await leftToAdministrator(context)).map(findingMessage);
   const replaced = takesData ? attachments.map(({ path }) => path) : [];
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
   return {
     name: 'the removal',
     plan: describePlan(lines),
-    warnings: [...(withoutStorage ? lossesOf(context) : []), ...plannedWarnings(checked)],
+    warnings: [...(withoutStorage ? lossesOf(context) : []), ...plannedWarnings(checked), ...left],
     switches: attachedSet() ? pathsDetachedBy('pacemaker') : withEffect('left-behind', replaced),
     question: planQuestion,
     opening: `removing the set-up from ${node}`,

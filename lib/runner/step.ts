@@ -148,6 +148,8 @@ export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
 
 /** The context of the removal's steps. */
 export interface RemovalContext extends NodeContext {
+  /** The other nodes of the cluster. */
+  readonly others: readonly string[];
   /** The virtual address. */
   readonly ip: string;
   /** All virtual addresses, that one first. */

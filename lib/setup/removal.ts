@@ -78,7 +78,8 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const { directory, ip, hostname, database } = journal.options;
   const { cib, node, clusterNodes, situation } = requiredCluster(await site.cluster());
   const registered = registeredParameters(cib) !== undefined;
-  const common = { node, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
+  const others = clusterNodes.filter((name) => name !== node);
+  const common = { node, others, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
   const main = { ip, hostname };
   if (withoutStorage) {
     const problem = abandonProblem(situation.activeNode);

@@ -116,7 +116,9 @@ test('a removal that is killed during the copy resumes and copies all data back'
   const shared = `${site.directory}/.xcatha/owner.json`;
   await mn2.run(['sed', '-i', 's/"claim":"[^"]*"/"claim":"of-another-term"/', shared]);
   await mn2.run(['touch', `${site.directory}/install/written-since`]);
-  t.equal((await mn2.exec(remove, { timeoutMs: 300_000 })).code, 0, 'the second run succeeds');
+  const result = await mn2.exec(remove, { timeoutMs: 300_000 });
+  t.equal(result.code, 0, 'the second run succeeds');
+  t.match(result.stdout, /the site will have no backup[\s\S]*still trusts mn1/);
   t.equal((await mn2.exec(['test', '-e', '/install/written-since'])).code, 0, 'what was written since is here');
   t.equal((await mn2.exec(['test', '-e', '/srv/by-hand/work'])).code, 0, 'and the path that was added by hand');
   const table = await site.xcat(mn2, 'tabdump', 'site');

@@ -1,0 +1,67 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Test, test } from 'tap';
+import { render } from '../../../lib/findings/render';
+import type * as AfterRemoval from '../../../lib/setup/after-removal';
+import { machine } from '../agents/machine';
+import { sourceTree } from '../support';
+
+const context = { takesData: true, others: ['mn2'], directory: '/shared' };
+
+/** The warnings on a host with these files, whose xcatd has a certificate for `name`. */
+async function warnings(t: Test, changes: object, name = 'mn1'): Promise<string> {
+  const { leftToAdministrator } = t.mockRequire<typeof AfterRemoval>('../../../lib/setup/after-removal', {
+    '../../../lib/xcat/certificates': { certificateFacts: async () => [{ names: [name] }] },
+  });
+  return (await leftToAdministrator({ ...context, ...changes })).flatMap((one) => render(one)).join('\n');
+}
+
+const commandsIn = (text: string) => Array.from(text.matchAll(/^ +((?:echo|chtab) .*)$/gm), ([, command]) => command);
+const guide = (page: string) => readFileSync(join(sourceTree, 'docs/guide', page), 'utf8');
+
+test('the commands are those of the guide, and work as printed', async (t) => {
+  const commands = commandsIn(await warnings(t, {}));
+  t.strictSame(commands, commandsIn(guide('removal.md')));
+  const record = '#!/bin/sh\necho "$(basename "$0") $* $(umask)"\n';
+  const root = t.testdir({
+    bin: { chtab: record },
+    xcat: { dumpxCATdb: record },
+    etc: { 'cron.d': {}, 'profile.d': { 'xcat.sh': 'PATH=$PATH:$PWD/xcat' } },
+  });
+  for (const path of ['bin/chtab', 'xcat/dumpxCATdb']) chmodSync(join(root, path), 0o755);
+  const run = (line: string) =>
+    execFileSync('sh', ['-c', line.replaceAll('/etc/', './etc/')], {
+      cwd: root,
+      env: { PATH: `${root}/bin:/usr/bin:/bin` },
+      encoding: 'utf8',
+    });
+  t.match(commands.map(run).join(''), /^chtab -d name=mn2,rule=trusted policy \d+\n$/);
+  const [, job] = /^0 3 \* \* \* root (.*)\n$/.exec(readFileSync(join(root, 'etc/cron.d/xcat-single-host'), 'utf8'));
+  t.equal(run(job.replace('./etc/', '/etc/')), 'dumpxCATdb -p /var/backups/xcat-tables 0077\n');
+});
+
+test("the rule for the name in xcatd's certificate is to be kept", async (t) => {
+  const text = await warnings(t, {}, 'mn2');
+  t.match(text, /still trusts mn2\s+to do: keep that rule/);
+  t.notMatch(text, 'chtab');
+});
+
+test('each job of the guide is named, and a passive node hears of nothing else', async (t) => {
+  const jobIn = (page: string) => /\* \* \* root [^'\n]*/.exec(guide(page))[0];
+  const files = {
+    '/etc/cron.d/backup': jobIn('backup.md'),
+    '/etc/cron.d/metrics': jobIn('notifications.md'),
+    '/etc/cron.d/prune': jobIn('local-state.md'),
+    '/etc/cron.d/retired': `# ${jobIn('backup.md')}`,
+    '/etc/cron.d/unrelated': '0 3 * * * root tabprune auditlog -d 90',
+    '/etc/systemd/system/own.service': 'ExecCondition=/usr/sbin/xcatha-failover --is-active',
+  };
+  const { leftToAdministrator } = require('../../../lib/setup/after-removal');
+  machine(t, { files });
+  const found = await leftToAdministrator({ ...context, takesData: false });
+  t.strictSame(
+    found.map(({ items }) => items),
+    [['/etc/cron.d/backup', '/etc/cron.d/metrics', '/etc/cron.d/prune', '/etc/systemd/system/own.service']],
+  );
+});
