@@ -6,7 +6,7 @@ import {
   resourceDefinitions,
 } from '../cluster/configuration/resources';
 import { trimSlash } from '../host/files/paths';
-import { takeLock } from '../host/lock';
+import { withLock } from '../host/lock';
 import { prefixLength } from '../host/network/ip-address';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -37,12 +37,7 @@ export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
   if (process.getuid?.() !== 0) {
     throw new Failure('not-root', 'this command moves the management node: run it as root');
   }
-  const release = takeLock(lockFile);
-  try {
-    return await work();
-  } finally {
-    release();
-  }
+  return withLock(lockFile, work);
 }
 
 /** Validates the set-up options that were given to xcatha-failover, where all of them are optional. */

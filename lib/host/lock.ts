@@ -35,6 +35,21 @@ export function takeLock(path: string): () => void {
   };
 }
 
+/** Runs `work` while holding the lock. @throws what `explain` makes of the error of takeLock. */
+export async function withLock<T>(
+  path: string,
+  work: () => Promise<T>,
+  explain = (error: unknown) => error,
+): Promise<T> {
+  let release: () => void;
+  try {
+    release = takeLock(path);
+  } catch (error) {
+    throw explain(error);
+  }
+  return work().finally(release);
+}
+
 /** Runs `work` while holding the lock. If `patience` expires first, `work` runs without it, because the holder may be hung. */
 export async function withLockOrTimeout<T>(path: string, patience: Deadline, work: () => Promise<T>): Promise<T> {
   let giveBack: (() => void) | undefined;
