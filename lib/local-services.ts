@@ -72,26 +72,16 @@ export function bootUnits(database: DatabaseEngine): string[] {
  * Stops the database and all services but those that are `kept`, and verifies each stop. The network services answer until the rest has
  * stopped, and DHCP ends before the servers that its offers name. @throws Failure `unit-stop`, `db-stays`.
  */
-export async function stopServices(
-  database: DatabaseEngine,
-  progress: (text: string) => void,
-  kept: readonly ServiceName[] = [],
-): Promise<void> {
+export async function stopServices(database: DatabaseEngine, kept: readonly ServiceName[] = []): Promise<void> {
   const stopOne = async (name: ServiceName) => {
-    for (const unit of unitsOf(name).toReversed()) {
-      if (runs(unit)) progress(`stopping ${unit}`);
-      await stopUnit(unit, Deadline.in(stopLimitMs), gracefulStopMs);
-    }
+    for (const unit of unitsOf(name).toReversed()) await stopUnit(unit, Deadline.in(stopLimitMs), gracefulStopMs);
   };
   const stop = (names: ServiceName[]) => Promise.all(names.filter((name) => !kept.includes(name)).map(stopOne));
   const network = networkServices();
   await stop(servicesWithData().filter((name) => name !== 'xcatd' && !network.includes(name)));
   await stop(['xcatd']);
   const engine = databaseFor(database);
-  for (const unit of engine.runningUnits()) {
-    progress(`stopping ${unit}`);
-    await stopUnit(unit, Deadline.in(databaseLimitMs), databaseLimitMs / 2);
-  }
+  for (const unit of engine.runningUnits()) await stopUnit(unit, Deadline.in(databaseLimitMs), databaseLimitMs / 2);
   await engine.stop(databaseContext());
   await stop(network.filter((name) => !catalogue[name].servesBootFiles));
   await stop(network.filter((name) => catalogue[name].servesBootFiles));

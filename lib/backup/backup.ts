@@ -5,7 +5,7 @@ import { isStarted } from '../cluster/state/situation';
 import { provisionFor } from '../database/provisions';
 import { features } from '../features/features';
 import { isProblem } from '../findings/finding';
-import { takeLock } from '../host/lock';
+import { withLock } from '../host/lock';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { type Fact, requiredValue, valueIfKnown } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
@@ -49,35 +49,24 @@ interface Written {
   readonly leftOut: readonly LeftOut[];
 }
 
+type BackupIo = Omit<StepIo, 'progress'>;
 type Site = ReturnType<typeof siteQuestions>;
 
 /**
  * Backs up the management node if it runs here, and returns the path of the backup. On a passive node, returns the name of the active node.
  * @throws Refusal; Error, also if no node is active, so that a nightly job is not silently skipped on both nodes.
  */
-export async function backUp(request: BackupRequest, running: StepIo): Promise<Written | { activeOn: string }> {
+export async function backUp(request: BackupRequest, running: BackupIo): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
   const site = siteQuestions(Deadline.in(lookMs));
   const directory = attachedSet()?.directory;
   if (directory === undefined) return { activeOn: otherActiveNode(await site.cluster()) };
   examineDestination(request.destination, directory, running.warn);
-  const release = lock();
   // The tools that write the files inherit the umask.
   process.umask(0o077);
   useSeparateProcessGroups();
-  try {
-    return await backUpHere(request, directory, site, running);
-  } finally {
-    release();
-  }
-}
-
-function lock(): () => void {
-  try {
-    return takeLock(lockFile);
-  } catch (error) {
-    throw new Refusal([`another backup may be running: ${messageOf(error)}`]);
-  }
+  const refusal = (error: unknown) => new Refusal([`another backup may be running: ${messageOf(error)}`]);
+  return withLock(lockFile, () => backUpHere(request, directory, site, running), refusal);
 }
 
 function otherActiveNode(answer: Fact<Cluster | undefined>): string {
@@ -91,7 +80,7 @@ function otherActiveNode(answer: Fact<Cluster | undefined>): string {
   throw new Error(`no backup was made: ${why}; see xcatha-setup status`);
 }
 
-async function backUpHere(request: BackupRequest, directory: string, site: Site, running: StepIo): Promise<Written> {
+async function backUpHere(request: BackupRequest, directory: string, site: Site, running: BackupIo): Promise<Written> {
   const { destination, withInstall, keep } = request;
   const { manifest, about, cib } = await describe(directory, site);
   // Backup names have a resolution of one second.
@@ -103,7 +92,6 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
   try {
     contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall });
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
-    running.progress('writing the checksums');
     await sealBackup(target, { created, ...about, ...contents }, running.stop);
     await finishBackup(target, path);
   } catch (error) {

@@ -89,8 +89,7 @@ export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex,
 }
 
 /** Reads the tables, bypassing xcatd if it fails: that is when a backup is needed most. */
-async function readTables({ progress, warn, stop }: BackupJob): Promise<TableRows> {
-  progress('reading the tables');
+async function readTables({ warn, stop }: BackupJob): Promise<TableRows> {
   const readWith = (read: typeof readTable) =>
     readFileTables((table) => {
       stop.throwIfAborted();
@@ -109,17 +108,15 @@ async function readTables({ progress, warn, stop }: BackupJob): Promise<TableRow
 async function save(
   name: TreeArchive | FileArchive,
   paths: readonly string[],
-  { directory, target, progress, stop }: BackupJob,
+  { directory, target, stop }: BackupJob,
   excluded: readonly string[] = [],
 ): Promise<string | undefined> {
   if (paths.length === 0) return undefined;
-  progress(`writing ${name}`);
   return pack(join(target, name), { top: directory, paths, excluded }, stop);
 }
 
 async function saveDatabase(saving: BackupJob): Promise<void> {
-  const { directory, manifest, target, progress, warn, stop } = saving;
-  progress('dumping the database');
+  const { directory, manifest, target, warn, stop } = saving;
   if (manifest.database !== 'sqlite') {
     const server = serverDumps[manifest.database];
     await server.dump(target, stop);

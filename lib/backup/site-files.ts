@@ -21,7 +21,7 @@ import { type DataLayout, type FileSelection, selectFiles, storedPath } from './
 const webServerMs = 60_000;
 
 /** A backup being written: from the shared `directory` into `target`. */
-export interface BackupJob extends StepIo {
+export interface BackupJob extends Omit<StepIo, 'progress'> {
   readonly directory: string;
   readonly manifest: Manifest;
   readonly target: string;
@@ -37,8 +37,7 @@ export async function saveSiteFiles(
   paths: Pick<DataLayout, 'shared' | 'install'>,
   saving: BackupJob,
 ): Promise<SiteFiles> {
-  const { directory, target, withInstall, progress, warn, stop } = saving;
-  progress("looking for the site's own files");
+  const { directory, target, withInstall, warn, stop } = saving;
   const layout = { ...paths, directory, foreign: foreignMounts(directory), destination: realpathSync(dirname(target)) };
   const homes = await credentialHomes(tables, layout.foreign, warn);
   const credentials = Object.values(homes).map((home) => join(home, '.xcat'));
@@ -55,7 +54,6 @@ export async function saveSiteFiles(
   const isLeftOut = ({ path }: LeftOut) => !withInstall || !isBelow(path, layout.install);
   const measured: LeftOut[] = [];
   for (const one of selection.reproducible.filter(isLeftOut)) {
-    progress(`measuring ${one.path}`);
     stop.throwIfAborted();
     // du fails while genimage is writing there.
     const size = await treeSize(storedPath(one.path, layout), Deadline.in(archiveMs)).catch(() => undefined);
@@ -70,8 +68,7 @@ export async function saveSiteFiles(
 }
 
 async function saveInstall(selection: FileSelection, { install }: DataLayout, saving: BackupJob): Promise<void> {
-  const { directory, target, progress, say, stop } = saving;
-  progress('writing boot.tar');
+  const { directory, target, say, stop } = saving;
   const exceptions = selection.exceptions.filter((path) => isBelow(path, install)).map((path) => directory + path);
   const entries = (await findPaths(exceptions, {}, stop)).map((place) => place.slice(directory.length));
   const inside = (list: readonly LeftOut[]) =>
@@ -86,13 +83,12 @@ async function saveInstall(selection: FileSelection, { install }: DataLayout, sa
 async function saveLocal(
   selection: FileSelection,
   layout: DataLayout,
-  { target, progress, say, warn, stop }: BackupJob,
+  { target, say, warn, stop }: BackupJob,
 ): Promise<string[]> {
   const { shared, foreign, destination } = layout;
   const exceptions = selection.exceptions.filter((path) => !isBelow(path, shared));
   const paths = [...selection.local, ...exceptions];
   if (paths.length === 0) return [];
-  progress('writing local.tar');
   const pruned = [...selection.reproducible.map(({ path }) => path), ...shared, ...foreign, destination];
   const entries = new Set([
     ...paths.flatMap(parentsOf),

@@ -35,14 +35,12 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
   if (directory === '') throw new Refusal(['the directory for the backups must not be empty']);
   if (process.getuid?.() !== 0) throw new Refusal(["a backup has xCAT's keys and passwords: run this as root"]);
   const log = openSyslog('xcatha-setup');
-  // Print progress only to a terminal, because cron mails any output.
-  const tellPerson = (text: string) => process.stderr.isTTY && tell(text);
   const running = {
     stop: abortOnSignals(),
-    progress: tellPerson,
     say(text: string) {
       log(text);
-      tellPerson(text);
+      // Only on a terminal, because cron mails any output.
+      if (process.stderr.isTTY) tell(text);
     },
     warn(text: string) {
       log(`warning: ${text}`);

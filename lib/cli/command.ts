@@ -3,7 +3,7 @@ import { messageOf } from '../ocf/failure';
 import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../options';
 import { release } from '../release';
 import { guardValues, subcommandFirst } from './arguments';
-import { tell } from './terminal';
+import { standardTerminal, tell, waitingLine } from './terminal';
 
 /** Exit codes of both programs. */
 export const exit = { done: 0, failed: 1, refused: 2 } as const;
@@ -36,6 +36,7 @@ export function usageError(text: string, program: string, command = program): st
 /** Runs a program. Returns the exit code that its command has set. */
 export async function runProgram(program: Command, args: readonly string[]): Promise<number> {
   guardValues(program);
+  waitingLine.showOn(standardTerminal(process.stderr));
   try {
     await program.parseAsync(subcommandFirst(program, args), { from: 'user' });
     return Number(process.exitCode ?? exit.done);
@@ -44,6 +45,8 @@ export async function runProgram(program: Command, args: readonly string[]): Pro
     const code = (error as { exitCode?: unknown }).exitCode;
     if (typeof code !== 'number') throw error;
     return code === 0 ? exit.done : exit.refused;
+  } finally {
+    waitingLine.showOn(undefined);
   }
 }
 

@@ -2,12 +2,12 @@ import { staticHostname } from '../host/names/static-hostname';
 import { maskKeys } from '../ocf/secrets';
 import type { Options } from '../options';
 import { Interrupted, Refusal } from '../runner/refusal';
-import type { Reporter, Waiting } from '../runner/reporter';
+import type { Reporter } from '../runner/reporter';
 import { withExclusiveLock } from '../setup/setup';
 import { checkCallers, type SwitchedPath } from './callers';
 import { describeError, type ErrorReport } from './errors';
 import { JsonReporter } from './json';
-import { ProgressReporter, withWaitingLine } from './progress';
+import { ProgressReporter } from './progress';
 import { Session } from './session';
 import { print } from './terminal';
 
@@ -91,11 +91,6 @@ export class Driver {
     if (process.getuid?.() !== 0) throw new Refusal(['this command changes the host and the cluster: run it as root']);
     const stop = this.session.catchInterruptions();
     return withExclusiveLock(() => work(stop));
-  }
-
-  /** Runs the checks that precede a change. On a terminal, shows what they are waiting for. */
-  whilePlanning<T>(work: (waiting: Waiting) => Promise<T>): Promise<T> {
-    return withWaitingLine(this.session.stderr, work);
   }
 
   /** Shows a change, and makes it unless this is a dry run. @throws Refusal if it is not confirmed; what `change.run` throws. */

@@ -65,7 +65,7 @@ async function failOver(driver: Driver, texts: OptionTexts): Promise<void> {
   const options = optionValues(texts);
   const problem = optionProblem(texts, options);
   if (problem) throw new Failure('bad-option', problem);
-  const drill = (isRepeated: boolean) => driver.whilePlanning((waiting) => planDrill(options, isRepeated, waiting));
+  const drill = (isRepeated: boolean) => planDrill(options, isRepeated);
   const move = () => planFailover(options.activate ? 'activate' : 'deactivate', options);
   await withFailoverLock(async () => {
     if (options.drill) await performDrill(driver, await preparePlan(drill, options, driver.session), options);

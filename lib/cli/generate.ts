@@ -19,7 +19,7 @@ import { defaultFencing, readFencing } from '../pacemaker/fencing/topology';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { warn } from './arguments';
 import { addOptions } from './command';
-import { print } from './terminal';
+import { print, tell } from './terminal';
 
 /** Adds `generate`, which prints the cluster configuration and changes nothing. */
 export function addGenerateCommand(program: Command): void {
@@ -34,7 +34,7 @@ export function addGenerateCommand(program: Command): void {
       try {
         print(await generate(texts));
       } catch (error) {
-        process.stderr.write(`xcatha-setup: ${messageOf(error)}\n`);
+        tell(messageOf(error));
         process.exitCode = error instanceof Failure ? error.code : 1;
       }
     });

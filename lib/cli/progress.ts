@@ -1,9 +1,8 @@
-import type { Reporter, StepResult, Waiting } from '../runner/reporter';
-import { coloured, eraseLine, type Terminal } from './terminal';
+import type { Reporter, StepResult } from '../runner/reporter';
+import { clockSince, coloured, type Terminal, waitingLine } from './terminal';
 
 /** The interval between progress lines when the output is not a terminal. */
 const plainEveryMs = 10_000;
-const tickMs = 200;
 
 const words: Record<Exclude<StepResult, 'unneeded'>, [string, 'green' | 'red']> = {
   passed: ['[Passed]', 'green'],
@@ -12,18 +11,12 @@ const words: Record<Exclude<StepResult, 'unneeded'>, [string, 'green' | 'red']> 
   failed: ['[Failed]', 'red'],
 };
 
-/**
- * Shows a run's progress: one line for each needed step, with a running clock and finally the result. Prints plain lines if the output is not a
- * terminal. Every permanent line also goes to `log`.
- */
+/** Prints a line with the result of each needed step, also to `log`. The waiting line shows the step that runs. */
 export class ProgressReporter implements Reporter {
   private readonly started = performance.now();
-  private number = 0;
   private title = '';
-  private text = '';
   private stepStarted = 0;
   private lastPlain = 0;
-  private timer: NodeJS.Timeout | undefined;
   private readonly warnings = new Set<string>();
 
   constructor(
@@ -32,32 +25,23 @@ export class ProgressReporter implements Reporter {
   ) {}
 
   begin(number: number, total: number, title: string): void {
-    this.number = number;
     // A single step is a preliminary one. It gets no number, because the plan that follows has its own numbering.
     this.title = total === 1 ? title : `${String(number).padStart(2)}/${total} ${title}`;
-    this.text = '';
     this.stepStarted = performance.now();
     this.lastPlain = this.stepStarted;
-    if (this.terminal.interactive) this.timer = setInterval(() => this.redraw(), tickMs);
-    this.redraw();
+    this.progress('');
   }
 
   progress(text: string): void {
-    this.text = text;
-    if (this.terminal.interactive) {
-      this.redraw();
-    } else if (performance.now() - this.lastPlain >= plainEveryMs) {
-      this.lastPlain = performance.now();
-      this.line(`${this.title}: ${text}`);
-    }
+    waitingLine.step = { title: this.title, text, at: performance.now(), since: this.started };
+    if (this.terminal.interactive || performance.now() - this.lastPlain < plainEveryMs) return;
+    this.lastPlain = performance.now();
+    this.line(`${this.title}: ${text}`);
   }
 
   end(result: StepResult, detail: string): void {
-    this.stopClock();
-    if (result === 'unneeded') {
-      if (this.terminal.interactive) this.terminal.write(eraseLine);
-      return;
-    }
+    waitingLine.step = undefined;
+    if (result === 'unneeded') return;
     const [word, colour] = words[result];
     const seconds = (performance.now() - this.stepStarted) / 1000;
     const took = result === 'passed' && seconds >= 0.1 ? ` ${seconds.toFixed(1)} s` : '';
@@ -65,8 +49,8 @@ export class ProgressReporter implements Reporter {
   }
 
   undoing(title: string): void {
-    this.stopClock();
-    this.line(`rolling back: ${title}`);
+    this.begin(1, 1, `rolling back: ${title}`);
+    this.line(this.title);
   }
 
   /** Takes note of the warnings that were shown with the plan. They appear again only at the end. */
@@ -92,54 +76,11 @@ export class ProgressReporter implements Reporter {
 
   /** Writes a permanent line. */
   line(text: string): void {
-    if (this.terminal.interactive) this.terminal.write(eraseLine);
     this.terminal.write(`${clockSince(this.started)} ${text}\n`);
     this.log(text.replace(/\x1b\[\d+m/g, ''));
-    if (this.timer) this.redraw();
   }
 
   private warningLine(text: string): void {
     this.line(coloured(this.terminal, 'yellow', `warning: ${text}`));
   }
-
-  private stopClock(): void {
-    clearInterval(this.timer);
-    this.timer = undefined;
-  }
-
-  /** Redraws the progress line. If the terminal is too narrow for both, it drops the title and keeps the progress text. */
-  private redraw(): void {
-    if (!this.terminal.interactive) return;
-    const width = this.terminal.columns - 1;
-    const whole = `${clockSince(this.started)} ${this.title}${this.text ? `: ${this.text}` : ''} ...`;
-    const short = `${clockSince(this.started)} ${String(this.number).padStart(2)}: ${this.text} ...`;
-    this.terminal.write(`${eraseLine}${(whole.length <= width || this.text === '' ? whole : short).slice(0, width)}`);
-  }
-}
-
-/**
- * Runs `work`, which has no steps to show yet. On a terminal, a line with a running clock says what it is waiting for, and is erased at the
- * end. Elsewhere nothing is printed.
- */
-export async function withWaitingLine<T>(terminal: Terminal, work: (waiting: Waiting) => Promise<T>): Promise<T> {
-  if (!terminal.interactive) return work(() => {});
-  const started = performance.now();
-  let text = '';
-  const redraw = () => {
-    if (text) terminal.write(`${eraseLine}${`${clockSince(started)} ${text} ...`.slice(0, terminal.columns - 1)}`);
-  };
-  const timer = setInterval(redraw, tickMs);
-  try {
-    return await work((next) => {
-      text = next;
-      redraw();
-    });
-  } finally {
-    clearInterval(timer);
-    terminal.write(eraseLine);
-  }
-}
-
-function clockSince(started: number): string {
-  return `${((performance.now() - started) / 1000).toFixed(1).padStart(6)} s`;
 }

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { restoreOptions } from '../backup/restore/request';
 import { openSource } from '../backup/restore/source';
 import { awaitJoin } from '../cluster/state/joining';
+import { waitingFor } from '../host/waiting';
 import type { OptionTexts, SetupOptions } from '../options';
 import { takenText } from '../setup/known-options';
 import { addOptions, addSubcommand, givenTexts } from './command';
@@ -41,11 +42,10 @@ export function addRestoreCommand(program: Command): void {
 async function optionsFor(
   directory: string,
   given: OptionTexts,
-  { say, stderr }: Session,
+  { say }: Session,
   stop: AbortSignal,
 ): Promise<SetupOptions> {
-  if (stderr.interactive) stderr.write(`verifying ${directory} ...\n`);
-  const source = await openSource(directory, stop);
+  const source = await waitingFor(`the verification of ${directory}`, () => openSource(directory, stop));
   const { path, backup } = source;
   if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
   await awaitJoin(say);

@@ -7,7 +7,7 @@ import { openSyslog } from '../host/syslog';
 import { errnoOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { maskKeys } from '../ocf/secrets';
-import { eraseLine, standardTerminal, type Terminal } from './terminal';
+import { standardTerminal, type Terminal, waitingLine } from './terminal';
 
 const interruptions = ['SIGINT', 'SIGTERM'] as const;
 /** The delay before retrying a write to a full pipe. */
@@ -36,16 +36,20 @@ export class Session {
     useSeparateProcessGroups();
     const queued = (stream: NodeJS.WriteStream, descriptor: number): Terminal => ({
       ...standardTerminal(stream),
-      write: (text) => this.enqueue(descriptor, maskKeys(text)),
+      write: (text) => {
+        waitingLine.beforeOutput(text);
+        this.enqueue(descriptor, maskKeys(text));
+      },
     });
     this.stdout = queued(process.stdout, 1);
     this.stderr = queued(process.stderr, 2);
+    waitingLine.showOn({ ...this.stderr, write: (text) => this.enqueue(2, text) });
     this.syslog = openSyslog(program);
   }
 
-  /** Writes a message to standard error. It replaces a waiting line, which then reappears below. */
+  /** Writes a message to standard error. */
   readonly say = (text: string): void => {
-    this.stderr.write(`${this.stderr.interactive ? eraseLine : ''}${this.program}: ${text}\n`);
+    this.stderr.write(`${this.program}: ${text}\n`);
   };
 
   /** Shows only warnings and errors, such as the rare but important ones about the owner record. */
@@ -73,12 +77,14 @@ export class Session {
       signal.addEventListener('abort', unanswered);
     });
     lines.close();
+    waitingLine.beforeOutput(`${answer}\n`);
     return !signal.aborted && /^y(es)?$/i.test(answer.trim());
   }
 
   /** Waits for a slow reader to take the rest of the output. The work is over, so Ctrl-C and kill end the program again. */
   close(): Promise<void> {
     for (const signal of interruptions) process.off(signal, this.interrupt);
+    waitingLine.showOn(undefined);
     return this.written;
   }
 

@@ -20,7 +20,7 @@ import { describePlan, planLines, planQuestion } from './plan';
  * of those may come first as a change of its own. A dry run then shows only that.
  */
 export async function performSetup(driver: Driver, options: SetupOptions): Promise<void> {
-  const makePlan = () => driver.whilePlanning((waiting) => prepare(options, planOf, driver.session.log, waiting));
+  const makePlan = () => prepare(options, planOf, driver.session.log);
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
     await driver.carryOut(installation(installCommand(options.xcatInstall)));

@@ -1,7 +1,8 @@
 import { plainWidth } from '../findings/render';
 import { writeOut } from '../host/files/output';
+import { waitingText } from '../host/waiting';
 import { errnoOf, messageOf } from '../ocf/failure';
-import { maskKeys } from '../ocf/secrets';
+import { maskKeys, redact } from '../ocf/secrets';
 
 /** An output stream and its capabilities. */
 export interface Terminal {
@@ -21,17 +22,15 @@ export function standardTerminal(stream: NodeJS.WriteStream): Terminal {
     write: (text) => stream.write(text),
     interactive,
     colour: interactive && !process.env.NO_COLOR,
-    columns: stream.columns ?? 80,
+    // A terminal that does not know its size reports 0.
+    columns: stream.columns || plainWidth,
   };
 }
 
-/** The column at which prose is wrapped. A terminal that does not know its size reports 0. */
+/** The column at which prose is wrapped. */
 export function proseWidth({ interactive, columns }: Terminal): number {
-  return (interactive && columns) || plainWidth;
+  return interactive ? columns : plainWidth;
 }
-
-/** Erases the current line of an interactive terminal. */
-export const eraseLine = '\r\x1b[K';
 
 const codes = { red: 31, green: 32, yellow: 33, dim: 2, bold: 1 } as const;
 
@@ -42,6 +41,7 @@ export function coloured(terminal: Terminal, colour: keyof typeof codes, text: s
 
 /** Writes a message of xcatha-setup to standard error, in a command that has no Session. */
 export function tell(text: string): void {
+  waitingLine.beforeOutput('\n');
   process.stderr.write(`xcatha-setup: ${maskKeys(text)}\n`);
 }
 
@@ -50,10 +50,62 @@ export function tell(text: string): void {
  * @throws Error for any other write error, so that output truncated by a full disk is not taken for a result.
  */
 export function print(text: string): void {
+  waitingLine.beforeOutput(text);
   try {
     writeOut(1, text);
   } catch (error) {
     const hasHungUp = errnoOf(error) === 'EIO' && process.stdout.isTTY;
     if (errnoOf(error) !== 'EPIPE' && !hasHungUp) throw new Error(`cannot write the result: ${messageOf(error)}`);
   }
+}
+
+/** The waiting line appears after this time without output, ms. */
+const quietMs = 1000;
+/** After this time, what a step has said gives way to what it is waiting for, ms. */
+const freshMs = 6000;
+const tickMs = 200;
+const erase = '\r\x1b[K';
+
+/** A line with a clock that says what a silent command is waiting for. Only a terminal gets it. */
+class WaitingLine {
+  /** The running step, what it last said of its progress and when, and the zero of its run's clock. */
+  step: { readonly title: string; readonly text: string; readonly at: number; readonly since: number } | undefined;
+  private terminal: Terminal | undefined;
+  private timer: NodeJS.Timeout | undefined;
+  private lastOutput = 0;
+  private isShown = false;
+
+  /** Uses this terminal from now on. Without one, the line ends. */
+  showOn(terminal: Terminal | undefined): void {
+    this.beforeOutput('');
+    clearInterval(this.timer);
+    this.terminal = terminal?.interactive ? terminal : undefined;
+    if (this.terminal) this.timer = setInterval(() => this.draw(), tickMs).unref();
+  }
+
+  /** Erases the line. After an unfinished line, such as a question, it stays away until that is finished. */
+  beforeOutput(text: string): void {
+    const wasShown = this.isShown;
+    this.isShown = false;
+    if (wasShown) this.terminal?.write(erase);
+    if (text !== '') this.lastOutput = text.endsWith('\n') ? performance.now() : Number.POSITIVE_INFINITY;
+  }
+
+  private draw(): void {
+    if (!this.terminal || performance.now() - this.lastOutput < quietMs) return;
+    const { title = '', text = '', at = 0, since = 0 } = this.step ?? {};
+    // A line that wraps could not be erased. The title is cut first, but keeps its beginning.
+    const width = this.terminal.columns - 1;
+    const detail = `${maskKeys((performance.now() - at < freshMs && text) || redact(waitingText()) || text || 'working')} ...`;
+    const head = `${clockSince(since)} ${title}`.slice(0, Math.max(30, width - detail.length - 2));
+    this.terminal.write(erase + `${head}${title && ': '}${detail}`.replace(/[^ -~]/g, ' ').slice(0, width));
+    this.isShown = true;
+  }
+}
+
+/** The line on standard error. Whatever writes to either standard stream tells it first. */
+export const waitingLine = new WaitingLine();
+
+export function clockSince(started: number): string {
+  return `${((performance.now() - started) / 1000).toFixed(1).padStart(6)} s`;
 }

@@ -1,3 +1,4 @@
+import { waitingFor } from '../host/waiting';
 import { Failure, messageOf } from '../ocf/failure';
 
 /** Thrown when a fact or check does not apply to this node now. The message says why. */
@@ -63,6 +64,8 @@ export type Answers<Questions> = {
 export async function answersTo<Questions extends Readonly<Record<string, () => Promise<unknown>>>>(
   questions: Questions,
 ): Promise<Answers<Questions>> {
-  const answers = Object.entries(questions).map(async ([name, ask]) => [name, await ask()] as const);
+  const answers = Object.entries(questions).map(
+    async ([name, ask]) => [name, await waitingFor(`fact ${name}`, ask)] as const,
+  );
   return Object.fromEntries(await Promise.all(answers)) as Answers<Questions>;
 }

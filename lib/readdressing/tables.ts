@@ -128,13 +128,9 @@ export function affectsConserver(changes: readonly AttributeChange[]): boolean {
 }
 
 /** Runs makeconservercf if the changes affect conserver. A failure is only a warning, since the tables are already correct. */
-async function updateConsoles(
-  { attempts }: AttributesMemo,
-  { progress, warn }: Pick<StepIo, 'progress' | 'warn'>,
-): Promise<void> {
+async function updateConsoles({ attempts }: AttributesMemo, { warn }: Pick<StepIo, 'warn'>): Promise<void> {
   if (!affectsConserver(attempts.flatMap(({ changes }) => changes))) return;
   await sleep(cacheMs);
-  progress('makeconservercf');
   await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>
     warn(`${messageOf(error)}; fix that and run makeconservercf`),
   );

@@ -11,6 +11,3 @@ export interface Reporter {
   say(text: string): void;
   warn(text: string): void;
 }
-
-/** Is told what a command is doing or waiting for, while it has no step to show. */
-export type Waiting = (text: string) => void;

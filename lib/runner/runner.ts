@@ -1,3 +1,4 @@
+import { waitingFor } from '../host/waiting';
 import type { Journal } from '../journal/journal';
 import { messageOf } from '../ocf/failure';
 import { Interrupted, Refusal, SetupFailure } from './refusal';
@@ -45,18 +46,15 @@ export async function runStage<T>(reporter: Reporter, stage: Stage, work: () => 
 }
 
 /** Runs the check of every step that applies. @throws Refusal with all problems if a step is impossible, or with the error if a check fails. */
-export async function checkPlan<Context, AStep extends Pick<Step<unknown, Context>, 'applies' | 'check'>>(
-  steps: readonly AStep[],
-  context: Context,
-  onCheck?: (step: AStep) => void,
-): Promise<CheckedStep<AStep>[]> {
+export async function checkPlan<
+  Context,
+  AStep extends Pick<Step<unknown, Context>, 'applies' | 'check'> & { id: string },
+>(steps: readonly AStep[], context: Context): Promise<CheckedStep<AStep>[]> {
   const applying = steps.filter((step) => step.applies?.(context) ?? true);
   const checked: CheckedStep<AStep>[] = [];
   try {
-    for (const step of applying) {
-      onCheck?.(step);
-      checked.push({ step, finding: await step.check(context) });
-    }
+    for (const step of applying)
+      checked.push({ step, finding: await waitingFor(`the plan of step ${step.id}`, () => step.check(context)) });
   } catch (error) {
     throw new Refusal([messageOf(error)]);
   }

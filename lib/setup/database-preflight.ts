@@ -52,7 +52,7 @@ async function rightsProblem({ database }: SetupContext): Promise<string | undef
  * @throws Error with the problem; Failure `unit-start`, `unit-stop`.
  */
 export async function testStoppedServer<Memo extends { readonly testedUnit?: string }>(
-  { context, note, progress }: StepRun<Memo>,
+  { context, note }: StepRun<Memo>,
   memo: Memo,
 ): Promise<void> {
   if (context.database === 'sqlite') return;
@@ -60,7 +60,6 @@ export async function testStoppedServer<Memo extends { readonly testedUnit?: str
   const deadline = Deadline.in(serverLimitMs);
   const { unit } = await provision.before(deadline);
   if (unitProcesses(unit).length > 0 || !(await provision.isInitialized(deadline))) return;
-  progress(`starting ${unit} to test access to it`);
   await note({ ...memo, testedUnit: unit });
   try {
     await startUnit(unit, deadline);

@@ -74,7 +74,6 @@ import { OwnerLease } from '../runner/owner-lease';
 import { Refusal, refuseProblems, XcatMissing } from '../runner/refusal';
 import { relayedView } from '../runner/relay/active-node';
 import type { RelayedView } from '../runner/relay/protocol';
-import type { Waiting } from '../runner/reporter';
 import type { Preliminary, SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
@@ -139,16 +138,12 @@ export async function preflight(
   options: SetupOptions,
   earlier: Journal | undefined,
   log: Log,
-  waiting: Waiting,
 ): Promise<SetupContext | Preliminary> {
-  waiting('asking the active node, if there is one, which answers within 30 s');
   const relayed = await relayedView(options);
-  waiting('checking this node, the cluster and the shared directory');
   const deadline = Deadline.in(lookMs);
   const site = setupQuestions(deadline, options);
   const host = await examineHost({ options, earlier, relayed, site, deadline, problems: new Problems() });
   const { cluster, provided, storage, problems } = host;
-  waiting("checking xCAT's tables, its database and its files");
   problems.add(...(await softwareProblems(options, valueIfKnown(await site.cfgloc()), deadline)));
   if (storage) return admit({ ...host, storage }, log);
   if (problems.any) throw problems.refusal();

@@ -1,15 +1,16 @@
 import { notInTablesWarning } from '../features/extra-vips/steps';
-import { takeLock } from '../host/lock';
+import { withLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
+import { waitingFor } from '../host/waiting';
 import { Journal, lockFile } from '../journal/journal';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import type { SetupOptions } from '../options';
 import { comparisonForPlan, type PlanRemarks } from '../readiness/comparison/plan';
 import { Interrupted, Refusal, SetupFailure } from '../runner/refusal';
-import type { Reporter, Waiting } from '../runner/reporter';
+import type { Reporter } from '../runner/reporter';
 import { type CheckedStep, checkPlan, performUnjournaled, plannedWarnings, undoSteps } from '../runner/runner';
 import type { Preliminary, SetupContext, Step } from '../runner/step';
 import { isHandedOver, rollbackProblem } from '../runner/used-data';
@@ -38,20 +39,12 @@ export interface PreparedSetup {
 /**
  * Runs `work` while holding the lock that excludes other set-ups and rollbacks on this node. @throws Refusal if the lock cannot be taken.
  */
-export async function withExclusiveLock<T>(work: () => Promise<T>): Promise<T> {
-  let release: () => void;
-  try {
-    release = takeLock(lockFile);
-  } catch (error) {
+export function withExclusiveLock<T>(work: () => Promise<T>): Promise<T> {
+  return withLock(lockFile, work, (error) => {
     const runs = error instanceof Failure && error.id === 'locked';
-    if (runs) throw new Refusal([`another xcatha-setup is running: ${error.message}; wait for it to finish`]);
-    throw new Refusal([`cannot write ${lockFile}: ${messageOf(error)}; free some space there or make it writable`]);
-  }
-  try {
-    return await work();
-  } finally {
-    release();
-  }
+    if (runs) return new Refusal([`another xcatha-setup is running: ${error.message}; wait for it to finish`]);
+    return new Refusal([`cannot write ${lockFile}: ${messageOf(error)}; free some space there or make it writable`]);
+  });
 }
 
 /** The title of the step that installs xCAT, which precedes all others. */
@@ -84,12 +77,7 @@ export async function installMissingXcat(
  * Checks everything and returns the plan, without changing anything. Returns a preliminary step instead if one must first make the shared
  * directory available. @throws Refusal with all problems.
  */
-export async function prepare(
-  options: SetupOptions,
-  planOf: PlanOf,
-  log: Log,
-  waiting: Waiting,
-): Promise<PreparedSetup | Preliminary> {
+export async function prepare(options: SetupOptions, planOf: PlanOf, log: Log): Promise<PreparedSetup | Preliminary> {
   const earlier = journalHere(planOf);
   if (earlier?.unfinished && earlier.options.retire) {
     const advice = 'run xcatha-setup retire to continue it, or undo it first with xcatha-setup rollback';
@@ -103,12 +91,11 @@ export async function prepare(
       `an earlier run with other options (${optionsKey(earlier.options)}) was interrupted: ${advice}`,
     ]);
   }
-  const context = await preflight(options, earlier, log, waiting);
+  const context = await preflight(options, earlier, log);
   if ('perform' in context) return context;
   const plan = planOf(options);
-  const checked = await checkPlan(plan.steps, context, (step) => waiting(`planning the step: ${step.name}`));
-  waiting("comparing this host's files and jobs");
-  const { warnings, notes } = await hostRemarks(context);
+  const checked = await checkPlan(plan.steps, context);
+  const { warnings, notes } = await waitingFor("the listing of this host's files", () => hostRemarks(context));
   return {
     context,
     checked,

@@ -132,7 +132,6 @@ export async function preCopy(copies: readonly Copy[], { progress, stop }: CopyI
       await refreshChanged(tree, io, false);
       requireCopied(await run('rsync', [...progressFlags, ...mirrorArguments(tree)], copyOptions(io)), false);
     }
-    progress('flushing the copy');
     await flush(trees.map(({ to }) => to));
     const tookMs = performance.now() - began;
     if (tookMs < shortPassMs || tookMs > beforeMs / 2) return;
@@ -177,7 +176,6 @@ async function refreshChanged(copy: Copy, io: CopyIo, isLast: boolean): Promise<
   const { from, to } = copy;
   await killOrphanCopies(to);
   await runOk('mkdir', ['-p', '-m', '0700', to], { timeoutMs: smallMs });
-  io.progress('looking for changes');
   const names = await listChanges(from, to, isLast, io.stop);
   if (statSync(names).size > 0 && readdirSync(to).length > 0) {
     const selection = ['--from0', `--files-from=${names}`, '--ignore-missing-args', '--existing'];

@@ -16,14 +16,14 @@ async function runningSite(t: Test, files: Readonly<Record<string, string>> = {}
 
 test('xcatd stops first, and the web server only after DHCP', async (t) => {
   const node = await runningSite(t);
-  await stopServices('sqlite', () => {});
+  await stopServices('sqlite');
   const stopped = node.changes().flatMap((change) => /^systemctl stop (\S+)\.service$/.exec(change)?.[1] ?? []);
   t.strictSame([stopped[0], stopped.at(-1), stopped.length], ['xcatd', 'apache2', 4]);
 });
 
 test('the network services can be kept running', async (t) => {
   const node = await runningSite(t);
-  await stopServices('sqlite', () => {}, networkServices());
+  await stopServices('sqlite', networkServices());
   t.strictSame(node.systemd.running(), ['apache2', 'named', 'isc-dhcp-server']);
 });
 

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { archiveMs, killExtraction, unpack } from '../../host/files/archive';
 import { isBelow } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
-import { bytesText } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { roleStateDirectory } from '../../role-state/role-state';
@@ -116,7 +115,7 @@ export const restoreFiles: Step<FilesMemo> = {
   },
 
   async run(work) {
-    const { context, note, progress } = work;
+    const { context, note } = work;
     const { directory, node, hold } = context;
     const restore = restoreOf(context);
     const staging = stagingPlace(directory, node);
@@ -140,7 +139,6 @@ export const restoreFiles: Step<FilesMemo> = {
     await removeStaging(staging);
     for (const record of restore.records)
       await nodeRecordFile(directory, record.node).write(record, Deadline.in(smallMs));
-    progress('flushing to the storage');
     await flushStorage(directory);
     await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
@@ -192,10 +190,7 @@ async function extract(paths: readonly string[], staging: string, work: StepRun<
   const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
   await removeStaging(staging);
   await runOk('mkdir', ['-p', staging]);
-  for (const [name] of needed) {
-    work.progress(`extracting ${name} (${bytesText(statSync(join(path, name)).size)})`);
-    await unpack(join(path, name), staging, 'numbers', work.stop);
-  }
+  for (const [name] of needed) await unpack(join(path, name), staging, 'numbers', work.stop);
 }
 
 async function removeStaging(staging: string): Promise<void> {

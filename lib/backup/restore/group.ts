@@ -33,9 +33,8 @@ export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
     return needsActivation(context) ? StepPlan.todo(`stop ${groupId}`) : StepPlan.done('stopped by an earlier run');
   },
 
-  async run({ context: { directory }, memo, note, progress, stop }) {
+  async run({ context: { directory }, memo, note, stop }) {
     await note(memo ?? { wasStopped: stoppedOnPurpose(await queryCib()).includes(groupId) });
-    progress(`stopping ${groupId}`);
     await writeStopped(groupId, true);
     const deadline = Deadline.in(stopMs);
     const isStopped = async () => (await clusterSituation()).resources.every(({ nodes }) => nodes.length === 0);

@@ -64,7 +64,6 @@ export const localFiles: Step<LocalMemo> = {
     if (memo) await localFiles.undo?.({ memo, progress, warn });
     const begun = { copies: copiesPlace(context), since: new Date().toISOString() };
     await note({ ...begun, changes: { created: [], replaced: [], refused: [] } });
-    progress('extracting local.tar');
     ensureDirSync(staging, 0o700);
     const changes = await extractAndCompare(staging, context, work);
     await note({ ...begun, changes });

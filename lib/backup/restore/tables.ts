@@ -54,30 +54,28 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
     return StepPlan.todo(load, 'extract server.tar: its configuration');
   },
 
-  async run({ context, note, progress, stop, warn }) {
+  async run({ context, note, stop, warn }) {
     const { database, directory, address } = context;
     const { path, backup } = restoreOf(context);
     if (database === 'sqlite') return;
     const [provision, setting] = [provisionFor(database), trialSetting(context)];
     await note({ database, setting });
     // This also ends a load left running by a killed run.
-    await stopServices(database, progress);
+    await stopServices(database);
     await runAgent(shareddata, 'start', setting);
     const server = await provision.before(Deadline.in(serverMs));
     await provision.start(server, Deadline.in(serverMs));
-    progress('loading database.sql');
     for (const omission of await serverDumps[database].load(path, stop)) warn(omission);
 
     const deadline = Deadline.in(serverMs);
     if (backup?.files.includes('server.tar') && isSameServer(context)) {
       if (backup.serverUnit !== server.unit) warn(otherUnitWarning(backup.serverUnit));
       else {
-        await stopServices(database, progress);
+        await stopServices(database);
         await unpack(join(path, 'server.tar'), directory, 'names', stop);
         await provision.start(server, deadline);
       }
     }
-    progress(`making ${database} listen on ${address.ip}`);
     const wanted = accessAt(address.ip, await clientAddresses(deadline));
     await provision.open(wanted, server, deadline);
     await provision.admit(wanted, deadline);
@@ -104,10 +102,9 @@ export const csvDump: Step = {
     return { ...plan, warnings };
   },
 
-  async run({ context, progress, stop, warn }) {
+  async run({ context, stop, warn }) {
     for (const difference of await tableDifferences(context)) warn(difference);
     for (const [table, file] of dumpedTables(restoreOf(context).path)) {
-      progress(`tabrestore ${table}`);
       await restoreTable(table, file, stop).catch((error: unknown) => {
         const text = `table ${table} was not restored: ${messageOf(error)}`;
         if (stop.aborted || vitalTables.includes(table)) throw new Error(text);

@@ -4,6 +4,7 @@ import { listText, mergeFindings } from '../../findings/finding';
 import { findingMessage } from '../../findings/render';
 import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
+import { waitingFor } from '../../host/waiting';
 import { forecastMove } from '../../inspection/facts/forecast';
 import { configuredSettings, type Settings } from '../../inspection/facts/settings';
 import { Deadline } from '../../ocf/deadline';
@@ -13,7 +14,6 @@ import { freshReadiness, readReadiness } from '../../readiness/exchange';
 import { readVerdicts } from '../../readiness/messages';
 import { readNeeds } from '../../readiness/needs';
 import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
-import type { Waiting } from '../../runner/reporter';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
 import { roleServices } from '../../services/required/role-services';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';
@@ -30,16 +30,14 @@ const lookMs = 300_000;
  * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
  * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, destinations and requireRoomForTakeover.
  */
-export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean, waiting: Waiting) {
+export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean) {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
   const deadline = Deadline.in(lookMs);
-  waiting('reading the state of the cluster');
   const before = await readFailoverState(deadline);
   // Fail at once if no move is possible, without waiting for the readiness test.
   const tested = listText((await nodesOf(before, force, deadline)).candidates);
-  waiting(`waiting for the readiness test of ${tested}, which takes about a minute`);
-  const verdicts = await (dryRun || force || isTested ? readReadiness : freshReadiness)(before, deadline);
-  waiting('checking the free space and the services in use');
+  const ask = dryRun || force || isTested ? readReadiness : freshReadiness;
+  const verdicts = await waitingFor(`the readiness test of ${tested} (about a minute)`, () => ask(before, deadline));
   const found = await readFailoverState(deadline);
   const { home, candidates } = await nodesOf(found, force, deadline);
   const ofCandidates = verdicts.filter(({ node }) => candidates.includes(node)).map(withoutFailedDrill);

@@ -98,9 +98,9 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
   },
 
   async run(work) {
-    const { context, note, progress } = work;
+    const { context, note } = work;
     const { directory, node } = context;
-    const { part, record, major, filesystem, isBlank, isRegistered, needsFormat } = setupOf(context);
+    const { part, major, filesystem, isBlank, isRegistered, needsFormat } = setupOf(context);
     const memo = await prepareDisk(work);
     if (part === 'first') {
       await promoteAlone(major, needsFormat);
@@ -110,7 +110,6 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
       if (part === 'second' || isBlank || !hasData(await localDrbdState())) await awaitPeer(work);
     }
     if (needsFormat) {
-      progress(`making the ${record.fstype} file system`);
       await makeFileSystem(filesystem);
       await note({ ...memo, isFormatted: true });
     }
@@ -133,7 +132,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
 };
 
 /** Writes the record, the resource file and the meta-data, if they are missing. Returns the memo. */
-async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork): Promise<DrbdMemo> {
+async function prepareDisk({ context, memo: earlier, note }: DrbdWork): Promise<DrbdMemo> {
   const { part, record, disk, major, isBlank, isConfigured, changesPeer } = setupOf(context);
   const { set, minor } = record;
   let memo = earlier ?? { set, part, directory: context.directory, minor, major };
@@ -150,7 +149,6 @@ async function prepareDisk({ context, memo: earlier, note, progress }: DrbdWork)
   if (problem) throw new Error(findingText(problem));
   memo = { ...memo, blankDisk: disk.path };
   await note(memo);
-  progress('writing the meta-data');
   await createMetadata(disk.path, minor, major, set);
   return memo;
 }
@@ -176,10 +174,9 @@ function survivorAndPeer(context: DiskContext): { readonly survivor: string; rea
 }
 
 /** Has the active node replicate to this host. The record is updated last, so that a killed run asks again. */
-async function announceHost({ context, progress }: DrbdWork): Promise<void> {
+async function announceHost({ context }: DrbdWork): Promise<void> {
   const { record, changesPeer } = setupOf(context);
   if (!changesPeer) return;
-  progress('waiting for the active node');
   await askActiveNode(context.node, 'replicate', survivorAndPeer(context));
   await updateDrbdRecord(record);
 }
@@ -322,13 +319,10 @@ export const removeDrbd: RemovalStep = {
     );
   },
 
-  async run({ context, progress, say }) {
+  async run({ context, say }) {
     const { set, directory, journal } = context;
     await leaveSharedDirectory(context);
-    if (await isManagedByCluster(set)) {
-      progress(`stopping ${drbdCloneId}`);
-      await unregisterDrbd(Deadline.in(stopMs));
-    }
+    if (await isManagedByCluster(set)) await unregisterDrbd(Deadline.in(stopMs));
     await dropPropertySet(drbdRecordId, set);
     await unmount(journal.pastMemo<DrbdMemo>('drbd')?.minor ?? 0, directory);
     await takeDown();

@@ -165,7 +165,7 @@ export const services: Step<ServicesMemo, Retirement> = {
     return { ...plan, warnings: await recordWarnings(context, site) };
   },
 
-  async run({ context, memo, note, progress, warn }) {
+  async run({ context, memo, note, warn }) {
     const { registered, addresses, cluster } = context;
     const { site, exchange, stranded } = await siteAndSuccession(context);
     const ids = registered.extraVips.map(({ id }) => id);
@@ -174,7 +174,6 @@ export const services: Step<ServicesMemo, Retirement> = {
       .filter(([ip, own]) => isIPv4(ip) && stranded.includes(ip) && own !== site.master)
       .map(([ip, own]) => [own, ip] as const);
     await note(memo ?? { stopped, reverse });
-    progress(`stopping ${addressList(context)}`);
     await setStopped(ids, true);
     const deadline = Deadline.in(limitMs);
     const left = (await heldAddresses(deadline)).find(({ ip }) => addresses.some((one) => one.ip === ip));

@@ -61,7 +61,7 @@ export const extraVips: Step<Memo> = {
     return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('they are managed by the cluster');
   },
 
-  async run({ context, memo, note, progress }) {
+  async run({ context, memo, note }) {
     const { node } = context;
     const added = newAddresses(context);
     const parameters = extraVipParameters(added);
@@ -76,10 +76,7 @@ export const extraVips: Step<Memo> = {
         networks: isActiveHere(context) ? networks.flatMap(({ netname }) => netname ?? []) : undefined,
       },
     );
-    for (const id of Object.keys(parameters)) {
-      progress(`starting ${id}`);
-      await runAgent(extraVipDefinition(id), 'start', { node, parameters });
-    }
+    for (const id of Object.keys(parameters)) await runAgent(extraVipDefinition(id), 'start', { node, parameters });
     for (const row of networks) await make(definitionCommand(row), Deadline.in(limitMs));
   },
 

@@ -157,8 +157,7 @@ export async function pause(
   paths: readonly string[],
   progress: (text: string) => void,
 ): Promise<void> {
-  await stopUnits(units, progress);
-  if (resources.length > 0) progress(`stopping ${resources.join(', ')}`);
+  await stopUnits(units);
   await setStopped(resources, true);
   await pauseLoggers(paths, Deadline.in(limitMs));
   await requireNoWriters(() => otherWriters(paths), patienceMs.outage, { progress });

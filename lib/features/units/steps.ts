@@ -63,7 +63,7 @@ export const units: Step<UnitsMemo> = {
     return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('nothing else starts them');
   },
 
-  async run({ context, memo, note, progress }) {
+  async run({ context, memo, note }) {
     const { starters, running } = await survey(context);
     const toStop = isActiveHere(context) ? [] : running;
     const links = starters.flatMap((one) => one.links);
@@ -76,7 +76,7 @@ export const units: Step<UnitsMemo> = {
       links: union(memo?.links, links),
       ties,
     });
-    await stopUnits(toStop, progress);
+    await stopUnits(toStop);
     for (const tie of ties) await tieSocket(tie);
     // systemctl disable would also disable the units of Also=, and remove a unit file that is itself a link.
     for (const { path } of links) rmSync(path, { force: true });
@@ -152,11 +152,8 @@ export async function runningSiteUnits(context: Pick<SetupContext, 'units'>): Pr
 }
 
 /** Stops units, the last first. @throws Failure `unit-stop`. */
-export async function stopUnits(names: readonly string[], progress: (text: string) => void): Promise<void> {
-  for (const unit of names.toReversed()) {
-    progress(`stopping ${unit}`);
-    await stopUnit(unit, Deadline.in(unitMs), gracefulStopMs);
-  }
+export async function stopUnits(names: readonly string[]): Promise<void> {
+  for (const unit of names.toReversed()) await stopUnit(unit, Deadline.in(unitMs), gracefulStopMs);
 }
 
 /** Starts units in order. One that fails is reported, and does not hold back the others. */

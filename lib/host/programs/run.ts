@@ -5,6 +5,7 @@ import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
 import { endStandstill, patientAction } from '../standstill';
+import { waitingFor } from '../waiting';
 import { errorLine } from './error-line';
 import { identify, killProcess } from './processes';
 import { shellWord } from './shell-word';
@@ -120,8 +121,9 @@ export async function run(program: string, args: readonly string[], options: Run
   if (stop?.aborted) end();
   stop?.addEventListener('abort', end);
   const drained = new Promise((resolve) => child.once('exit', () => setTimeout(resolve, drainMs).unref()));
-  const isLate = async (by = deadline) =>
-    (await raceTimeout(Promise.race([child, drained]), by?.limit(timeoutMs) ?? timeoutMs, 'late')) === 'late';
+  const command = [program, ...args].map(shellWord).join(' ');
+  const ended = (ms = timeoutMs) => raceTimeout(Promise.race([child, drained]), ms, 'late');
+  const isLate = async (by = deadline) => (await waitingFor(command, () => ended(by?.limit(timeoutMs)))) === 'late';
   let timedOut = await isLate();
   // A start or a stop does not give up on a program that the disk or the processor holds up.
   const action = patientAction();
@@ -140,7 +142,7 @@ export async function run(program: string, args: readonly string[], options: Run
 
   const refusal = errnoOf(result?.cause);
   return {
-    command: [program, ...args].map(shellWord).join(' '),
+    command,
     code: timedOut ? undefined : result?.exitCode,
     stdout: withoutFinalNewline(result?.stdout ?? tail),
     stderr: withoutFinalNewline(result?.stderr ?? ''),

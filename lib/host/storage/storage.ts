@@ -6,6 +6,7 @@ import { type ChildResult, runChild } from '../programs/child';
 import { killProcess } from '../programs/processes';
 import { selfCommand } from '../programs/self';
 import { measuredLoad, patientAction, runningAction } from '../standstill';
+import { waitingFor } from '../waiting';
 import type { Delay } from './delays';
 import { type Mount, mountBehindLinks, readMounts } from './mounts';
 import type { ChildRequest } from './storage-child';
@@ -168,12 +169,8 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
     delay = await (await import('./delays.js')).awaitLateChild(request, pid, exited);
   };
   // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
-  const answer = await runChild(
-    command,
-    input,
-    request.mount ? ms / 2 : ms,
-    overtime,
-    isHeartbeat ? lateErrorFile(directory) : undefined,
+  const answer = await waitingFor(`the storage under ${directory}`, () =>
+    runChild(command, input, request.mount ? ms / 2 : ms, overtime, isHeartbeat ? lateErrorFile(directory) : undefined),
   );
   if (!('late' in answer)) return answer;
   // If the caller had almost no time left, that says nothing about the storage.

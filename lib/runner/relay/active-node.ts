@@ -1,6 +1,7 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { isStarted } from '../../cluster/state/situation';
 import { requireShape } from '../../host/files/shape';
+import { waitingFor } from '../../host/waiting';
 import { answersTo, valueIfKnown } from '../../inspection/fact';
 import { isMountedElsewhere, siteQuestions } from '../../inspection/questions';
 import { Deadline } from '../../ocf/deadline';
@@ -19,7 +20,7 @@ export function askActiveNode<Name extends keyof RelayRequests>(
   name: Name,
   details: RelayRequests[Name],
 ): Promise<unknown> {
-  return sendRequest(node, { name, details });
+  return waitingFor('the answer of the active node', () => sendRequest(node, { name, details }));
 }
 
 /**

@@ -63,18 +63,17 @@ export function checkOldTables(context: RemovalContext): StepPlan {
   );
 }
 
-export async function restoreOldTables(context: RemovalContext, progress: (text: string) => void): Promise<void> {
+export async function restoreOldTables(context: RemovalContext): Promise<void> {
   const { attributes, moved } = oldMemos(context);
-  if (moved) await restoreOldDatabase(moved, progress);
+  if (moved) await restoreOldDatabase(moved);
   if (!attributes || attributes.changed.length === 0) return;
-  progress('starting xcatd');
   await startXcatd(attributes.database);
   for (const one of attributes.changed) await restoreAttribute(one, Deadline.in(changeMs));
   await stopXcatd();
 }
 
 /** Switches xCAT back to its old tables, which the migration only read. @throws Failure `unit-*`, `db-*`. */
-async function restoreOldDatabase(known: OldDatabase, progress: (text: string) => void): Promise<void> {
+async function restoreOldDatabase(known: OldDatabase): Promise<void> {
   await stopXcatd();
   // The journal never stores the password, so take it from the current file, where it has not changed.
   const [, , ...password] = (readLocalFile(cfglocFile) ?? '').split('|');
@@ -82,10 +81,7 @@ async function restoreOldDatabase(known: OldDatabase, progress: (text: string) =
   await putCfgloc(cfgloc?.includes('|') ? [cfgloc, ...password].join('|') : cfgloc);
   const deadline = Deadline.in(limitMs);
   if (known.hosts) await provisionFor(engine)?.close(server, known.hosts, deadline);
-  if (known.created) {
-    progress(`dropping the database from ${engine}`);
-    await provisionFor(engine)?.withdraw(server, deadline);
-  }
+  if (known.created) await provisionFor(engine)?.withdraw(server, deadline);
   if (!server.ran) await stopUnit(server.unit, deadline, limitMs / 10);
   await databaseFor(from).start(databaseContext());
 }

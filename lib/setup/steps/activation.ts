@@ -123,17 +123,16 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
   },
 
   async run(work) {
-    const { context, note, progress, warn } = work;
+    const { context, note, warn } = work;
     const { database, directory, attachments } = context;
     const setting = trialSetting(context);
     await note({ database, setting });
     // A killed run may have left xcatd running.
-    await stopServices(database, progress, context.options.restore ? [] : networkServices());
+    await stopServices(database, context.options.restore ? [] : networkServices());
     await requireNoWriters(writersIn(context), patienceMs.outage, work);
     await runAgent(shareddata, 'start', setting);
     await restartTftp();
     for (const attachment of attachments) await mergeIntoShared(attachment, directory, warn);
-    progress('starting xcatd');
     // If a migration to another engine was killed, cfgloc in the copy shows which engine has the tables.
     await startXcatd(engineHere() === 'sqlite' ? 'sqlite' : database);
   },
@@ -141,7 +140,7 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
   async undo({ memo: { database, setting }, progress, warn }) {
     await awaitWritersOfCopy({ attachments: currentAttachments(), units: [], database }, { progress, warn });
     // The servers of boot files would keep the shared directory busy.
-    await stopServices(database, progress, ['named', 'dhcpd']);
+    await stopServices(database, ['named', 'dhcpd']);
     await runAgent(shareddata, 'stop', setting);
     warn("xCAT's tables and /etc/xcat are as before the set-up: repeat any xCAT command that you ran during it");
   },
@@ -167,11 +166,11 @@ export const deactivate: Step = {
   },
 
   async run(work) {
-    const { context, progress, say } = work;
+    const { context, say } = work;
     const { database, manifest, directory, hold } = context;
     const setting = trialSetting(context);
     await awaitWritersOfCopy(context, work);
-    await stopServices(database, progress);
+    await stopServices(database);
     if (!manifest) await manifestFile(directory).write(manifestOf(context), Deadline.in(limitMs));
     // The agent releases the directory.
     await hold.pause();
@@ -210,13 +209,10 @@ export const removeLeftovers: RemovalStep = {
     return { ...StepPlan.todo(...left, ...owned, ...commands), warnings };
   },
 
-  async run({ context, progress, warn }) {
+  async run({ context, warn }) {
     // Where the cluster has just stopped the management node here, little is left to do.
     const needed = (await findLeftovers(context)).length > 0 ? stops : [];
-    for (const definition of needed) {
-      progress(`stopping ${definition.name}`);
-      await runAgent(definition, 'stop', settingOf(context));
-    }
+    for (const definition of needed) await runAgent(definition, 'stop', settingOf(context));
     await stopExtraVips(context.node);
     await releaseUnits(ownedUnitsNow(), Deadline.in(limitMs));
     const left = await findLeftovers(context);

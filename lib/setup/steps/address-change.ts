@@ -223,7 +223,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     return { ...plan, warnings: others.length > 0 ? [later] : [] };
   },
 
-  async run({ context, memo, note, progress, warn }) {
+  async run({ context, memo, note, warn }) {
     const change = changeOf(context);
     const { from, to, node, directory } = change;
     const { records } = memo ?? context;
@@ -232,13 +232,12 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     for (const record of records)
       await putNodeRecord(directory, record.node, { ...record, ...to, ...(record.node !== node && { former: from }) });
     await pointToDatabase(change);
-    progress(`restarting ${groupId}`);
     await withGroupKeptOn(node, () => registerAddresses(reversed(change), false));
     await dropOldAddress(change, warn);
   },
 
   /** Needs no running management node, since the new address may be what keeps it from starting. */
-  async undo({ memo: { records, ...change }, progress }) {
+  async undo({ memo: { records, ...change } }) {
     const { from, to, node, directory, database } = change;
     if (attachedSet() && from.ip !== to.ip) {
       // The database may be down; then its old address has not been dropped either.
@@ -248,7 +247,6 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     }
     for (const record of records) await putNodeRecord(directory, record.node, record);
     await pointToDatabase(reversed(change));
-    progress(`restarting ${groupId}`);
     await withGroupKeptOn(node, () => registerAddresses(change, true));
   },
 };

@@ -200,11 +200,10 @@ export const readdressXcat: RemovalStep = {
   },
 
   async run(work) {
-    const { context, progress } = work;
-    if (!context.takesData) return restoreOldTables(context, progress);
+    const { context } = work;
+    if (!context.takesData) return restoreOldTables(context);
     const { database } = context;
-    await useLocalhost(context, progress);
-    progress('starting xcatd');
+    await useLocalhost(context);
     await startXcatd(database);
     await correct(() => virtualReferences(context), work);
     // The database was started with the cluster's unit settings; systemd controls it from now on.

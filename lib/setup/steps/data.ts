@@ -182,7 +182,7 @@ export const data: Step<DataMemo> = {
   },
 
   async run(work) {
-    const { context, note, progress } = work;
+    const { context, note } = work;
     const { directory, node, attachments, hold, journal } = context;
     const incoming = incomingDirectory(directory, node);
     const running = [...runningServices(context.database), ...(await runningSiteUnits(context))];
@@ -195,7 +195,6 @@ export const data: Step<DataMemo> = {
     await note(memo);
     await testStoppedServer(work, memo);
     await hold.take();
-    progress('recording file owners');
     const origin = await originOf(work);
     const site = await ownSite();
     const merged = await mergedPaths(context);
@@ -229,7 +228,7 @@ export const data: Step<DataMemo> = {
    * The services are started first: they do not need the storage, which may be the cause of the failure. The copy is kept aside for
    * the next attempt.
    */
-  async undo({ memo, progress, warn }) {
+  async undo({ memo, warn }) {
     const { directory, node, running, moved } = memo;
     const incoming = incomingDirectory(directory, node);
     const busy = attachmentsOf(directory, moved).find((attachment) => attachmentState(attachment) === 'attached');
@@ -238,10 +237,8 @@ export const data: Step<DataMemo> = {
     await resumeLoggers(Deadline.in(smallMs));
     await stopTftp();
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
-    for (const unit of running) {
-      progress(`starting ${unit}`);
+    for (const unit of running)
       await startUnit(unit, Deadline.in(120_000)).catch((error: unknown) => warn(messageOf(error)));
-    }
     if (!(await isOwnData(memo))) return forgetListings();
     await mergeBack(directory, moved, warn);
     forgetListings();
@@ -276,12 +273,12 @@ async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: 
 }
 
 /** Stops all that writes to the copied paths. The network services go on answering if they only read there, except in a restore. */
-async function stopWriters(site: SiteTable, { context, progress, warn }: StepRun<DataMemo>): Promise<void> {
+async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataMemo>): Promise<void> {
   const writing = writingServices(pathsOf(context), site);
   const kept = context.options.restore ? [] : networkServices().filter((name) => !writing.includes(name));
   const replacesTftp = runsTftp() && kept.includes('tftp');
-  await stopUnits(await runningSiteUnits(context), progress);
-  await stopServices(context.database, progress, kept);
+  await stopUnits(await runningSiteUnits(context));
+  await stopServices(context.database, kept);
   if (replacesTftp)
     await startTftp(site).catch((error: unknown) => warn(`TFTP is away with xcatd: ${messageOf(error)}`));
   await pauseLoggers(context.shares, Deadline.in(smallMs));
@@ -331,7 +328,6 @@ async function finishAll(work: StepRun<DataMemo>, { moved }: DataMemo, merged: r
     else await runOk('mkdir', ['-p', copy.to], { timeoutMs: smallMs });
     if (mayChange) await recordListing(source, visibleTree(copy.to));
   }
-  work.progress('flushing to the storage');
   await flushStorage(directory);
 }
 

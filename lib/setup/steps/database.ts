@@ -77,7 +77,7 @@ export const database: Step<DatabaseMemo> = {
   },
 
   async run(work) {
-    const { context, memo, note, progress } = work;
+    const { context, memo, note } = work;
     if (context.mode === 'join') return extendAccess(context);
     const provision = provisionOf(context);
     const deadline = Deadline.in(limitMs);
@@ -86,7 +86,6 @@ export const database: Step<DatabaseMemo> = {
     // cfgloc is written last, so after a killed run it shows whether the migration finished.
     const isThere = locationNow().engine === context.database;
     await putCfgloc(await (isThere ? listenOnVip : migrateTables)(work, known, deadline));
-    progress('starting xcatd');
     await startXcatd(context.database);
   },
 };
@@ -112,7 +111,6 @@ async function migrateTables(
   await provision.open(wanted, known.server, deadline);
   await provision.create(wanted, deadline);
   await createTables(names, provision.location(wanted), deadline, stop);
-  progress(`writing the tables into ${context.database}`);
   // Stop xcatd, so that the old tables no longer change.
   await stopXcatd();
   await provision.fill(await readTables(names, deadline, stop), wanted, deadline, stop);
@@ -121,7 +119,7 @@ async function migrateTables(
 
 /** Makes the server that xCAT already uses listen on the virtual address. Returns the new content of cfgloc. */
 async function listenOnVip(
-  { context, note, progress }: StepRun<DatabaseMemo>,
+  { context, note }: StepRun<DatabaseMemo>,
   known: DatabaseMemo,
   deadline: Deadline,
 ): Promise<string> {
@@ -130,7 +128,6 @@ async function listenOnVip(
   const wanted = accessAt(context.address.ip, await clientAddresses());
   await stopXcatd();
   await note({ ...known, hosts: known.hosts ?? (await provision.hosts(deadline)) });
-  progress(`making ${context.database} listen on ${wanted.address}`);
   await provision.listen(plannedAddresses(context), deadline);
   await provision.open(wanted, known.server, deadline);
   await provision.admit(wanted, deadline);
@@ -141,14 +138,10 @@ async function listenOnVip(
  * During a removal, points xCAT at localhost for the database server, which stays on this node. cfgloc is changed last, so that a killed
  * run repeats this.
  */
-export async function useLocalhost(
-  { database, ip, virtual, journal }: RemovalContext,
-  progress: (text: string) => void,
-): Promise<void> {
+export async function useLocalhost({ database, ip, virtual, journal }: RemovalContext): Promise<void> {
   const text = readLocalFile(cfglocFile);
   const provision = provisionFor(database);
   if (text === undefined || provision === undefined || parseCfgloc(text).host !== ip) return;
-  progress(`granting xCAT access to ${database} at localhost`);
   const deadline = Deadline.in(limitMs / 3);
   // Service nodes keep their access.
   const nodes = (await databaseClients(deadline)).filter(({ kind }) => kind === 'node');

@@ -45,8 +45,8 @@ export const interfaces: Step<{ readonly endsMaintenance: boolean }> = {
     return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('they need no change');
   },
 
-  async run({ context, memo, note, progress, warn }) {
-    const { node, activeOn } = context;
+  async run({ context, memo, note, warn }) {
+    const { node } = context;
     const cib = await queryCib();
     const ids = (await misnamedIn(cib, context)).map(({ id }) => id);
     if (ids.length > 0 || memo) {
@@ -56,12 +56,10 @@ export const interfaces: Step<{ readonly endsMaintenance: boolean }> = {
       const arbiters = ids.includes(vip.name) ? arbiterResources(cib).map(({ attributes: { id = '' } }) => id) : [];
       for (const id of [...arbiters, ...ids])
         await runToolOk('crm_resource', ['--resource', id, '--delete-parameter', 'nic'], {});
-      progress('waiting for the probes');
       await probeAddresses(context);
       if (endsMaintenance) await endMaintenance();
     }
     if (!needsTables(context)) return;
-    progress(`waiting for ${activeOn}`);
     await askActiveNode(node, 'interfaces', {}).catch((error: unknown) =>
       warn(`xCAT's tables get the interface names of ${node} at the next start: ${messageOf(error)}`),
     );

@@ -30,12 +30,12 @@ export const policy: Step<{ readonly directory: string }> = {
     );
   },
 
-  async run({ context, note, progress }) {
+  async run({ context, note }) {
     // On the active node no memo is needed: nothing is started, and a rule for a cluster node need not be rolled back.
-    if (isActiveHere(context)) return trustNames(namesOf(context), progress);
+    if (isActiveHere(context)) return trustNames(namesOf(context));
     const { directory } = context;
     await note({ directory });
-    await trustNames(namesOf(context), progress);
+    await trustNames(namesOf(context));
     const deadline = Deadline.in(limitMs);
     const origin = await originFile(directory).read(deadline);
     // Only earlier releases read the interfaces, when a node joins.
@@ -71,12 +71,9 @@ async function trustHere(context: SetupContext): Promise<StepPlan> {
 }
 
 /** Adds the missing rules to the policy table. @throws Failure `xcat-table`; Error. */
-export async function trustNames(names: readonly string[], progress?: (text: string) => void): Promise<void> {
+export async function trustNames(names: readonly string[]): Promise<void> {
   const deadline = Deadline.in(limitMs);
-  for (const rule of missingTrust(await readTable('policy', deadline), names)) {
-    progress?.(`${rule.priority}: ${rule.name} is trusted`);
-    await addTrust(rule, deadline);
-  }
+  for (const rule of missingTrust(await readTable('policy', deadline), names)) await addTrust(rule, deadline);
   const left = untrustedNames(await readTable('policy', deadline), names);
   if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);
 }

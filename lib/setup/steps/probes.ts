@@ -33,12 +33,11 @@ export const probes: Step = {
   },
 };
 
-async function refresh({ context, progress, stop }: StepRun): Promise<void> {
+async function refresh({ context, stop }: StepRun): Promise<void> {
   const { node } = context;
   const ids = await outdated(context, await queryCib());
   // Without --force, each member would refresh its whole group.
   for (const id of ids) await runToolOk('crm_resource', ['--refresh', '--force', '--resource', id, '--node', node], {});
-  progress('waiting for the probes');
   await clusterAtRest(probeMs, stop);
   const cib = await queryCib();
   const left = bannedByProbe(cib, node, await outdated(context, cib));

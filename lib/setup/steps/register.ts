@@ -154,7 +154,7 @@ export const removeGroup: RemovalStep = {
     );
   },
 
-  async run({ context, progress, say }) {
+  async run({ context, say }) {
     // If the group has never run, the services return to their state before the set-up.
     if (context.takesData && !context.isUnused) {
       const { set, directory, linked } = context;
@@ -166,7 +166,6 @@ export const removeGroup: RemovalStep = {
       await writeCopyProgress(savedProgress(set) ?? { set, paths: [], services, units });
     }
     if (context.takesData) await pinStorage(context.node);
-    progress('stopping g-xcat');
     const { removed, backup } = await unregister({ stopBy: Deadline.in(settleMs) });
     say(`removed from the cluster: ${removed.join(', ')}; backup of the previous CIB: ${backup ?? 'none needed'}`);
   },

@@ -39,8 +39,7 @@ export const admission: Step = {
     return StepPlan.todo(`have ${activeOn} add ${node} to the policy table${access}`);
   },
 
-  async run({ context: { node, activeOn, database, address }, progress, warn }) {
-    progress(`waiting for ${activeOn}`);
+  async run({ context: { node, activeOn, database, address }, warn }) {
     await askActiveNode(node, 'admit', { database, ip: address.ip }).catch((error: unknown) =>
       warn(`${node} may have no access to the database until xcatha-setup has run on ${activeOn}: ${messageOf(error)}`),
     );

@@ -83,11 +83,11 @@ export const serviceData: Step<Memo> = {
   },
 
   async run(work) {
-    const { context, progress, warn } = work;
+    const { context, warn } = work;
     const site = await readSavedSite(roleStateIn(context.directory, Deadline.in(limitMs)));
     const exchange = await exchangeFor(context, site);
     if (context.mode === 'join') return readdressRunning(site, exchange, warn);
-    await stopServices(context.database, progress, ['http', 'tftp']);
+    await stopServices(context.database, ['http', 'tftp']);
     await copyAll(site, exchange, work);
   },
 
@@ -176,7 +176,7 @@ async function copyAll(site: SiteTable, exchange: ServerReplacements, work: Step
 }
 
 async function copyDirectories(places: readonly Attachment[], deadline: Deadline, work: StepRun<Memo>): Promise<void> {
-  const { context, memo, note, progress } = work;
+  const { context, memo, note } = work;
   const { directory } = context;
   if (memo) await removeCopies(memo);
   // Move existing directories aside, so that an undo deletes only this step's copies.
@@ -184,7 +184,6 @@ async function copyDirectories(places: readonly Attachment[], deadline: Deadline
     if (await existsOnStorage(directory, source)) await moveTree(source, freeName(`${source}.xcatha-before`));
   await note({ directory, copies: places.map(({ source }) => source) });
   for (const place of places) {
-    progress(`copying ${place.path}`);
     await makeParents(place.source.slice(directory.length), directory);
     await copyIn(place, directory, deadline);
   }

@@ -129,7 +129,7 @@ export const services: Step<ServicesMemo> = {
     return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done(bootUnits(context.database).join(', '));
   },
 
-  async run({ context, memo, note, progress }) {
+  async run({ context, memo, note }) {
     const roleState = roleStateIn(context.directory, Deadline.in(limitMs));
     const isExporting = exportsToWithdraw(context).length > 0;
     const withdraws = memo?.withdraws ?? (isExporting && !hasExportsMark());
@@ -155,14 +155,13 @@ export const services: Step<ServicesMemo> = {
       if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
     }
     if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(roleState))));
-    if (!isActiveHere(context) && !needsActivation(context)) await stopServices(context.database, progress);
+    if (!isActiveHere(context) && !needsActivation(context)) await stopServices(context.database);
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
     await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
     await updateOwnedUnits(Deadline.in(limitMs));
     const dhcp = await dhcpToRestart(context);
     if (dhcp) await restartUnit(dhcp, Deadline.in(limitMs));
-    const disabled = await disableAtBoot(bootUnits(context.database), Deadline.in(limitMs));
-    progress(`disabled at boot: ${disabled.join(', ') || 'none was enabled'}`);
+    await disableAtBoot(bootUnits(context.database), Deadline.in(limitMs));
     const still = await enabledAmong(bootUnits(context.database));
     if (still.length > 0) throw new Error(`still enabled at boot: ${still.join(', ')}`);
   },
@@ -272,7 +271,7 @@ export const keepServicesRunning: RemovalStep = {
   },
 
   async run(work) {
-    const { context, progress, say, warn } = work;
+    const { context, say, warn } = work;
     const deadline = Deadline.in(renewMs);
     const roleState = roleStateIn(context.directory, deadline);
     const log: Log = { ...noLog, warning: warn };
@@ -289,7 +288,6 @@ export const keepServicesRunning: RemovalStep = {
     const chosen = await chooseServices(asked, roleState, deadline);
     for (const service of withChosenDhcp(chosen, site, log).filter(isNonXcatd)) {
       if (told === undefined && !ranBefore(service, context)) continue;
-      progress(`starting ${service.name}`);
       await tryOrWarn(`${service.name} may not be fully configured`, startStandalone(service, site, work, deadline));
     }
   },

@@ -28,11 +28,9 @@ export function foreignWriters(paths: readonly string[], { units, database }: Se
 
 /** Waits until `find` returns no writer, and names them meanwhile. Returns those that stay. */
 export async function awaitWriters(find: () => Writer[], limitMs: number, io?: WaitIo): Promise<Writer[]> {
-  let shown = '';
   const isOver = (writers: Writer[]) => {
     if (writers.length === 0 || io?.stop?.aborted) return true;
-    if (shown !== writersText(writers)) io?.progress(`waiting up to ${limitMs / 1000} s: ${writersText(writers)}`);
-    shown = writersText(writers);
+    io?.progress(`waiting up to ${limitMs / 1000} s: ${writersText(writers)}`);
     return false;
   };
   return pollUntil(find, isOver, Deadline.in(limitMs), 250);

@@ -23,7 +23,6 @@ async function backUp(t: Test, site: ReturnType<typeof livedInFiles>, withInstal
     target,
     withInstall,
     stop,
-    progress() {},
     say: t.fail,
     warn: (text: string) => warnings.push(text),
   };

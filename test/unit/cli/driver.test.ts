@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { setTimeout } from 'node:timers/promises';
 import { type Test, test } from 'tap';
 import { shellWord } from '../../../lib/host/programs/shell-word';
 import { waitUntil } from '../../lab/processes';
@@ -95,6 +96,48 @@ for (const [answer, code, stdout] of [
     t.match(await command.finish(), { code, stdout });
   });
 }
+
+/** Collects what a command shows. `screen` is what remains of it once the erased lines are gone. */
+function watch(command: ReturnType<typeof start>) {
+  let shown = '';
+  command.child.stdout.setEncoding('utf8').on('data', (piece) => (shown += piece));
+  const closed = once(command.child, 'close');
+  return {
+    shown: () => shown,
+    shows: (pattern: RegExp) => waitUntil(async () => pattern.test(shown), 120_000, String(pattern)),
+    async screen() {
+      command.release();
+      await closed;
+      return shown.replace(/[^\n]*\r\x1b\[K/g, '').replaceAll('\r', '');
+    },
+  };
+}
+
+test('on a terminal, a silent command names what it waits for, and leaves nothing of that', async (t) => {
+  const terminal = watch(start(t, onTerminal('yes')));
+  await terminal.shows(/\d s .*: waiting for sh -c /);
+  t.match(await terminal.screen(), /^(driven: warning: .*\n)+( +[\d.]+ s (?!.*waiting for).*\n)+$/);
+});
+
+test('with --json the waiting line goes to the terminal, and not into the redirected document', async (t) => {
+  const command = start(t, onTerminal('json >../result'));
+  const terminal = watch(command);
+  await terminal.shows(/\d s waiting for sh -c /);
+  t.match(await terminal.screen(), /^(driven: warning: .*\n)+$/);
+  t.match(JSON.parse(readFileSync(join(t.testdirName, 'result'), 'utf8')), { error: null });
+});
+
+test('the waiting line is erased before a question, and does not overwrite it', async (t) => {
+  const command = start(t, onTerminal('slow-plan'));
+  const terminal = watch(command);
+  await terminal.shows(/\d s working/);
+  command.release();
+  await terminal.shows(/\[y\/N\] $/);
+  await setTimeout(2000);
+  t.match(terminal.shown(), /\x1b\[Kdriven: warning: planned[^\x1b]+Run it\? \[y\/N\] $/);
+  command.child.stdin.write('y\n');
+  t.match(await terminal.screen(), / done\n$/);
+});
 
 for (const [what, line] of Object.entries({ pipe: 'driven flood | cat', terminal: onTerminal('flood yes') })) {
   test(`a ${what} that nobody reads does not delay the run, and gets all output later`, async (t) => {

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { describePlan } from '../../../lib/cli/plan';
-import { ProgressReporter, withWaitingLine } from '../../../lib/cli/progress';
+import { ProgressReporter } from '../../../lib/cli/progress';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { StepPlan } from '../../../lib/runner/step';
 
@@ -34,19 +34,12 @@ test('non-interactive output has one plain line per step, with the elapsed time 
   t.same(log, [' 1/2 the address is there [Passed]', ' 2/2 the name is there [Failed] no such name']);
 });
 
-test('on a terminal progress is rewritten in place, within its width, and colours never reach the log', async (t) => {
+test('colours never reach the log', async (t) => {
   const terminal = fakeTerminal({ interactive: true, colour: true });
   const log: string[] = [];
   const reporter = new ProgressReporter(terminal, (line) => log.push(line));
   reporter.begin(6, 12, 'data');
-  reporter.progress('x'.repeat(200));
   reporter.end('passed', '');
-  const rewritten = terminal
-    .text()
-    .split('\r\x1b[K')
-    .filter((piece) => !piece.endsWith('\n'));
-  t.ok(rewritten.length >= 2);
-  t.ok(rewritten.every((piece) => piece.length < 60));
   t.match(terminal.text(), /\x1b\[32m\[Passed\]\x1b\[0m\n$/);
   t.same(log, [' 6/12 data [Passed]']);
 });
@@ -75,17 +68,4 @@ test('the text of a plan leaves out the unneeded steps', async (t) => {
   const findings = [StepPlan.unneeded('no disk'), StepPlan.done('it is there'), StepPlan.todo('copy')];
   const plan = findings.map((finding, index) => ({ id: '', title: `step ${index}`, finding }));
   t.equal(describePlan(plan), ' 1/2 step 1 [done] it is there\n 2/2 step 2 [to do]\n        copy\n');
-});
-
-test('the waiting line appears only on a terminal, and is erased even after an error', async (t) => {
-  const shown = async (terminal: ReturnType<typeof fakeTerminal>) => {
-    const work = withWaitingLine(terminal, async (waiting) => {
-      waiting('waiting for mn2');
-      throw new Error('refused');
-    });
-    await t.rejects(work, /refused/);
-    return terminal.text();
-  };
-  t.match(await shown(fakeTerminal({ interactive: true })), / s waiting for mn2 \.\.\.\r\x1b\[K$/);
-  t.equal(await shown(fakeTerminal()), '');
 });

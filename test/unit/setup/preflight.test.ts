@@ -8,7 +8,7 @@ import { options } from './samples';
 
 test('missing templates are reported together with the other preflight problems', async (t) => {
   const wrong = { ...options, nic: 'absent0', directory: '/nonexistent', templates: '/nonexistent/templates' };
-  const error = await preflight(wrong, undefined, recordingLog(), () => {}).catch((problem: unknown) => problem);
+  const error = await preflight(wrong, undefined, recordingLog()).catch((problem: unknown) => problem);
   if (!(error instanceof Refusal)) throw error;
   const problem = 'cannot read the template /nonexistent/templates/group.crm: there is no such file';
   t.ok(error.problems.includes(problem), error.message);
