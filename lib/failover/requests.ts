@@ -1,7 +1,7 @@
 import { line, listOf } from '../host/files/shape';
 import { endangeredProcesses } from '../host/storage/disk-holders';
 import { holdersText } from '../inspection/rules/data';
-import { Deadline } from '../ocf/deadline';
+import { Deadline, pollUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { readRecords } from '../pacemaker/attribute-records';
 import { nodeAttributes } from '../pacemaker/node-attributes';
@@ -49,13 +49,10 @@ export async function waitForRequests(
   say: (line: string) => void,
 ): Promise<void> {
   if (!stops) return;
-  const deadline = Deadline.in(limitMs);
-  let requests = await requestsOn(stops);
-  if (requests?.count) say(`waiting up to ${limitMs / 1000} s: ${stops.node} is running ${requestsText(requests)}`);
-  while (requests?.count && !deadline.passed()) {
-    await deadline.sleep(everyMs);
-    requests = await requestsOn(stops);
-  }
+  const ask = () => requestsOn(stops);
+  const first = await ask();
+  if (first?.count) say(`waiting up to ${limitMs / 1000} s: ${stops.node} is running ${requestsText(first)}`);
+  const requests = first?.count ? await pollUntil(ask, (now) => !now?.count, Deadline.in(limitMs), everyMs) : first;
   if (force || requests?.count === 0) return;
   if (!requests) {
     const advice = `run xcatha-failover --deactivate on ${stops.node}, or add --force`;

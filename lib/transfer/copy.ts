@@ -164,7 +164,6 @@ export async function finishCopy(copy: Copy, io: CopyIo, { checksum, mayChange }
     return;
   }
   if (!hasListing(to)) await preCopy([copy], io);
-  io.progress(`copying what has changed in ${from}`);
   await refreshChanged(copy, { ...io, progress: (text) => io.progress(`copying ${from}: ${text}`) }, true);
   const args = [...(checksum ? ['--checksum'] : []), ...mirrorArguments(copy)];
   // A pass that finds nothing to change has verified the copy.

@@ -37,7 +37,7 @@ export async function otherNamespaces(): Promise<Namespace[]> {
   for (const pid of allProcesses()) {
     const threads = attempt(() => namesIn(`/proc/${pid}/task`)) ?? [];
     for (const file of threads.map((thread) => `${pid}/task/${thread}/ns/mnt`))
-      note(procLink(file) ?? '', [`/proc/${file}`])?.pids.push(pid);
+      note(procLink(file), [`/proc/${file}`])?.pids.push(pid);
   }
   for (const pid of allProcesses())
     for (const { fd, target } of openFiles(pid)) note(target, [`/proc/${pid}/fd/${fd}`])?.pids.push(pid);

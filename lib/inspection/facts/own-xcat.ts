@@ -1,7 +1,6 @@
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { statSync } from 'node:fs';
 import { databaseFor } from '../../database/engines';
-import { readLocalFile } from '../../host/files/local-file';
+import { filesIn, readLocalFile } from '../../host/files/local-file';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
 import { roleStateIn } from '../../role-state/role-state';
@@ -49,8 +48,7 @@ export async function inventoryHere(
 }
 
 function lastChange(): Pick<Inventory, 'changed'> {
-  const files = readdirSync(configurationDirectory).filter((name) => name.endsWith('.sqlite'));
-  const times = files.map((name) => statSync(join(configurationDirectory, name)).mtimeMs);
+  const times = filesIn(configurationDirectory, /\.sqlite$/).map((file) => statSync(file).mtimeMs);
   return times.length === 0 ? {} : { changed: new Date(Math.max(...times)).toISOString() };
 }
 
