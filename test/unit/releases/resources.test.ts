@@ -47,7 +47,10 @@ for (const release of releases) {
       }
       const result = reconcile(model(), cib);
       t.equal(result.isNew, false);
-      t.has(registeredParameters(await cibOf(render(result.model, 'cib', templates))), registered);
+      const now = registeredParameters(await cibOf(render(result.model, 'cib', templates)));
+      // The set-up may add parameters.
+      for (const [id, parameters] of Object.entries(registered))
+        t.strictSame(now[id], { ...now[id], ...parameters }, id);
     });
   }
 }
