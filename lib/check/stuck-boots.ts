@@ -146,7 +146,7 @@ function stuckBootFindings({ nodes, backAt, isRecent }: StuckBoots): Finding[] {
   const working = nodes.filter(({ mayBeWorking }) => mayBeWorking);
   const wait = isRecent ? `a boot takes minutes, so look again at ${localTime(backAt + bootSeconds)}, then ` : '';
   const reset = remedy`${wait}reset them, unless nodestat shows sshd: ${commandsFor(stuck, resetCommand)}`;
-  const look = remedy`they may still be working, so reset one (rpower NODE boot) only if its console shows no progress: ${commandsFor(working, (range) => ({ command: `nodestat ${range}` }))}`;
+  const look = remedy`they may still be working, so reset one with rpower only if its console shows no progress: ${commandsFor(working, (range) => ({ command: `nodestat ${range}` }))}`;
   return [
     ...(stuck.length > 0 ? [warning(evidence(stuck), reset)] : []),
     ...(working.length > 0 ? [{ severity: 'unknown', evidence: evidence(working), remedy: look } as const] : []),

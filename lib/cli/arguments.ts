@@ -1,5 +1,6 @@
 import { Command, type Option } from 'commander';
 import { attempt } from '../ocf/failure';
+import { tell } from './terminal';
 
 // Handles arguments that commander would otherwise ignore silently.
 
@@ -43,14 +44,10 @@ export function guardValues(program: Command): void {
       command.on(`option:${option.name()}`, (value: string) => {
         if (flags.includes(value)) command.error(`option '${option.flags}' argument missing before ${value}`);
         if (earlier !== undefined && earlier !== value && !mayRepeat(option)) {
-          warn(program.name(), `${option.long} is given more than once: only the last value is used`);
+          tell(`${option.long} is given more than once: only the last value is used`, `${program.name()}: warning: `);
         }
         earlier = value;
       });
     }
   }
-}
-
-export function warn(program: string, text: string): void {
-  process.stderr.write(`${program}: warning: ${text}\n`);
 }

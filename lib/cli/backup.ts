@@ -62,9 +62,9 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
 }
 
 function reportError(error: unknown): void {
-  const { exitCode, lines } = describeError(error);
+  const { exitCode, messages } = describeError(error);
   process.exitCode = exitCode;
-  for (const line of lines) tell(line);
+  for (const message of messages) tell(message);
 }
 
 /** A backup interrupts no service, so it also ends with its session. */

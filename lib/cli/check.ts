@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
 import { awaitJoin } from '../cluster/state/joining';
-import { type Finding, severities } from '../findings/finding';
+import { distinct, type Finding, findingText, partsOf, severities } from '../findings/finding';
 import { localClusterShell, remedyText } from '../findings/remedy';
 import { render, wrap } from '../findings/render';
 import { valueIfKnown } from '../inspection/fact';
@@ -56,9 +56,23 @@ export function describeResults(results: readonly Row[], terminal: Terminal, sho
   const lines = Object.entries(checkGroups).flatMap(([group, [heading]]) => {
     const own = results.filter((result) => result.group === group && (shown !== 'found' || hasFound(result)));
     if (own.length === 0) return [];
-    return [coloured(terminal, 'bold', heading), ...own.flatMap((result) => resultLines(result, terminal, shown))];
+    return [
+      coloured(terminal, 'bold', heading),
+      ...own.flatMap((result) => resultLines(withoutRepeats(result, results), terminal, shown)),
+    ];
   });
   return `${[...lines, ...(lines.length > 0 ? [''] : []), summary(results, terminal)].join('\n')}\n`;
+}
+
+/** Replaces each part that another check reports with a reference to that check. */
+function withoutRepeats(result: Row, all: readonly Row[]): Row {
+  const faults = all.filter(({ state }) => state === 'warning' || state === 'problem');
+  const parts = partsOf(result).map((part) => {
+    const saysIt = (one: Row) => partsOf(one).some((other) => findingText(other) === findingText(part));
+    const first = faults.find(({ id }) => id === part.sameAs) ?? faults.find(saysIt) ?? result;
+    return first === result ? part : { severity: part.severity, evidence: `see ${first.id}` };
+  });
+  return parts[0] === result ? result : { ...result, parts: distinct(parts) };
 }
 
 function hasFound({ state, advice }: Row): boolean {
@@ -67,9 +81,11 @@ function hasFound({ state, advice }: Row): boolean {
 
 function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[] {
   const { id, title, state, shell, details = [] } = result;
-  const line = `  ${coloured(terminal, colours[state], state.padEnd(8))} ${id.padEnd(idWidth)} ${title}`;
-  if (!hasFound(result) && shown !== 'evidence') return [line];
   const [width, allItems] = [proseWidth(terminal), shown !== 'found'];
+  const label = state.padEnd(8);
+  const heading = wrap(title, `  ${label} ${id.padEnd(idWidth)} `, width).join('\n');
+  const line = heading.replace(label, coloured(terminal, colours[state], label));
+  if (!hasFound(result) && shown !== 'evidence') return [line];
   return [
     line,
     ...render(result, { width, label: foundLabel, shell, allItems }),

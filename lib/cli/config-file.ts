@@ -1,10 +1,12 @@
 import { type Stats, statSync } from 'node:fs';
 import type { Command, Option } from 'commander';
+import { findingText } from '../findings/finding';
 import { decodeText, isGarbled, readSmallFile, textLines } from '../host/files/text-file';
 import { messageOf } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import { Refusal } from '../runner/refusal';
-import { allOptions, mayRepeat, warn } from './arguments';
+import { allOptions, mayRepeat } from './arguments';
+import { tell } from './terminal';
 
 /** The default configuration file, for options that are the same at every run. */
 export const configFile = '/etc/xcatha.conf';
@@ -54,7 +56,7 @@ export function addConfigFile(program: Command): (problem: string) => string {
       // The file describes a set-up, so the other subcommands are expected to use little of it.
       if (action === program || action.name() === 'generate') warnOfUnused(settings, action, program, file);
     } catch (error) {
-      const problems = error instanceof Refusal ? error.problems : [messageOf(error)];
+      const problems = error instanceof Refusal ? error.problems.map(findingText) : [messageOf(error)];
       const more = problems.length > shownProblems ? [`${file}: ${problems.length - shownProblems} more problems`] : [];
       const lines = [...problems.slice(0, shownProblems), ...more].map((line) => `${program.name()}: ${line}\n`);
       // Each command has its own exit code for wrong options.
@@ -78,7 +80,7 @@ function warnOfUnused(settings: readonly ConfigEntry[], action: Command, program
   const keys = new Set(settings.map(({ key }) => key));
   const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
   const user = action === program ? 'the set-up' : action.name();
-  if (unused.length > 0) warn(program.name(), `${file}: ${user} does not use ${unused.join(', ')}`);
+  if (unused.length > 0) tell(`${file}: ${user} does not use ${unused.join(', ')}`, `${program.name()}: warning: `);
 }
 
 /** Returns the options of the program and its subcommands that the file may set. */

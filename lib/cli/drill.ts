@@ -1,5 +1,6 @@
 import { Drill, type DrillReport, stepTitles } from '../failover/drill/drill';
 import type { DrillPlan } from '../failover/drill/plan';
+import type { Message } from '../findings/finding';
 import type { Options } from '../options';
 import { pathsDetachedBy } from './callers';
 import { exit } from './command';
@@ -9,7 +10,7 @@ import { jsonText } from './json';
 /** Runs the planned `xcatha-failover --drill`, and sets the exit code. @throws Failure as Drill.run. */
 export function performDrill(
   driver: Driver,
-  plan: DrillPlan & { readonly warnings: readonly string[] },
+  plan: DrillPlan & { readonly warnings: readonly Message[] },
   { json, waitForRequests }: Options,
 ): Promise<void> {
   return driver.carryOut({
@@ -52,7 +53,8 @@ export function describeDrill({ result, from, to, activeNode, steps, services, u
   ]);
   const standing =
     activeNode === null ? 'no node is known to be active: see xcatha-setup status' : `${activeNode} is the active node`;
-  const wayBack = activeNode === to ? `; xcatha-failover --activate on ${from} moves the management node back` : '';
+  const wayBack =
+    activeNode === to ? `\nto move the management node back, run on ${from}:\n  xcatha-failover --activate` : '';
   const gaps = notAskedText(proofs.filter((proof) => proof.result === 'skipped'));
   return `${[...lines, `drill ${result}: ${standing}${gaps}${wayBack}`].join('\n')}\n`;
 }

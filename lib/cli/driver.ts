@@ -1,3 +1,4 @@
+import { findingText, type Message, observed } from '../findings/finding';
 import { staticHostname } from '../host/names/static-hostname';
 import { maskKeys } from '../ocf/secrets';
 import type { Options } from '../options';
@@ -17,7 +18,7 @@ export interface Change {
   readonly name: string;
   /** The plan as text, for --dry-run and the confirmation. */
   readonly plan: string;
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Message[];
   readonly switches?: readonly SwitchedPath[];
   /** Without a question, the change needs no confirmation. */
   readonly question?: string | undefined;
@@ -29,7 +30,7 @@ export interface Change {
   /** The last line of the progress after a success. */
   readonly closing?: string | undefined;
   /** Formats the plan for --json. */
-  planAsJson?(warnings: readonly string[]): string;
+  planAsJson?(warnings: readonly Message[]): string;
   /** The result for --json. A change that has none shows its progress on standard error. */
   readonly result?: JsonResult | undefined;
 }
@@ -37,7 +38,7 @@ export interface Change {
 interface JsonResult {
   /** The ids of the steps, in order. */
   readonly ids: readonly string[];
-  asJson(reporter: JsonReporter, error: unknown, warnings: readonly string[]): string;
+  asJson(reporter: JsonReporter, error: unknown, warnings: readonly Message[]): string;
 }
 
 type Flags = Pick<Options, 'dryRun' | 'yes' | 'json'>;
@@ -70,10 +71,10 @@ export class Driver {
     const session = new Session(program);
     const driver = new Driver(session, flags);
     const report = (error: unknown): unknown => {
-      const { exitCode, lines } = describe(error, driver.hasBegun);
+      const { exitCode, messages } = describe(error, driver.hasBegun);
       process.exitCode = exitCode;
-      for (const line of lines) session.say(line);
-      if (driver.hasBegun) session.syslog(lines.join('\n'));
+      for (const message of messages) session.say(message);
+      if (driver.hasBegun) session.syslog(messages.map(findingText).join('\n'));
       return error;
     };
     const error = await command(driver).then(() => undefined, report);
@@ -98,7 +99,7 @@ export class Driver {
     const { session, flags } = this;
     const { nothingToDo, result, switches = [] } = change;
     const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? checkCallers(switches) : [])];
-    for (const warning of warnings) session.log.warning(warning);
+    for (const warning of warnings) session.say(observed(warning), 'warning: ');
     if (flags.dryRun) {
       this.printLast((flags.json && change.planAsJson?.(warnings)) || change.plan);
     } else if (flags.json && result) {
@@ -130,7 +131,7 @@ export class Driver {
     if (!(await session.confirm(plan + question))) throw new Refusal(['not confirmed: nothing was changed']);
   }
 
-  private async runWithProgress(change: Change, warnings: readonly string[]): Promise<void> {
+  private async runWithProgress(change: Change, warnings: readonly Message[]): Promise<void> {
     const { session } = this;
     const progress = this.newProgress();
     this.progress = progress;
@@ -148,7 +149,7 @@ export class Driver {
   }
 
   /** The document covers the earlier changes of this command too. There is none after an error before the first step. */
-  private async runForJson(change: Change, result: JsonResult, warnings: readonly string[]): Promise<void> {
+  private async runForJson(change: Change, result: JsonResult, warnings: readonly Message[]): Promise<void> {
     const { session } = this;
     this.stepIds.push(...result.ids);
     this.result = (error) =>

@@ -1,28 +1,33 @@
-import { messageOf } from '../ocf/failure';
+import { type Message, mergeFindings, messageFor, observed, problem, warning } from '../findings/finding';
+import { remedy, undoRun } from '../findings/remedy';
 import { Interrupted, Refusal, SetupFailure } from '../runner/refusal';
 import { exit } from './command';
 
 /** How a command reports an error. */
 export interface ErrorReport {
   readonly exitCode: number;
-  readonly lines: readonly string[];
+  readonly messages: readonly Message[];
 }
 
 export function describeError(error: unknown): ErrorReport {
-  if (error instanceof Refusal) return { exitCode: exit.refused, lines: error.problems };
-  return { exitCode: exit.failed, lines: [messageOf(error), ...recoveryAdvice(error)] };
+  if (error instanceof Refusal) return { exitCode: exit.refused, messages: error.problems.map(wrapped) };
+  return { exitCode: exit.failed, messages: [messageFor(error), ...recoveryAdvice(error)] };
+}
+
+/** An error in an option, on the command line or in the configuration file, stays one line. */
+function wrapped(reason: Message): Message {
+  return typeof reason === 'string' && /^--|^\S+ line \d+: /.test(reason) ? reason : observed(reason);
 }
 
 /** Describes the state after a failed or interrupted run, and how to continue. */
-function recoveryAdvice(error: unknown): readonly string[] {
+function recoveryAdvice(error: unknown): readonly Message[] {
   if (error instanceof Interrupted) {
-    const { doneSteps } = error;
-    const advice = 'run the same command again to continue, or undo it with xcatha-setup rollback';
-    return [`done so far: ${doneSteps.join(', ') || 'nothing'}`, ...(doneSteps.length > 0 ? [advice] : [])];
+    if (error.doneSteps.length === 0) return ['done so far: nothing'];
+    const advice = remedy`run the same command again to continue, or undo it with ${undoRun}`;
+    return [warning(`done so far: ${error.doneSteps.join(', ')}`, advice)];
   }
   if (!(error instanceof SetupFailure)) return [];
-  if (error.leftovers.length > 0) {
-    return [...error.leftovers, 'fix the cause, then undo the rest with xcatha-setup rollback'];
-  }
+  const advice = remedy`fix the cause, then undo the rest with ${undoRun}`;
+  if (error.leftovers.length > 0) return [mergeFindings(...error.leftovers.map((one) => problem(one, advice)))];
   return ['the run has been rolled back; fix the cause and run the same command again'];
 }

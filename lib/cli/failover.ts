@@ -10,7 +10,8 @@ import {
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
 import { holdersWarning, requestsWarning, waitForRequests } from '../failover/requests';
-import { Failure, messageOf } from '../ocf/failure';
+import { type Message, messageFor } from '../findings/finding';
+import { Failure } from '../ocf/failure';
 import { type Options, type OptionTexts, optionTable } from '../options';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { flagsOf, optionValues } from '../setup/read-options';
@@ -76,9 +77,9 @@ async function failOver(driver: Driver, texts: OptionTexts): Promise<void> {
 function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const id = error instanceof Failure ? error.id : '';
   const exitCode = hasBegun && !changedNothing.includes(id) ? exit.failed : exit.refused;
-  if (!(error instanceof Failure)) return { exitCode, lines: [messageOf(error)] };
-  // An indented last line may be a command.
-  return { exitCode, lines: [`${error.message}${/\n .*$/.test(error.message) ? '\n' : ' '}[${id}]`] };
+  const message = messageFor(error);
+  if (typeof message === 'string' || !id) return { exitCode, messages: [id ? `${message} [${id}]` : message] };
+  return { exitCode, messages: [message, `docs/exit-reasons.md explains [${id}]`] };
 }
 
 function optionProblem(texts: OptionTexts, options: Options): string | undefined {
@@ -99,7 +100,7 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
   makePlan: (isRepeated: boolean) => Promise<Plan>,
   options: Options,
   { log, stdout }: Session,
-): Promise<Plan & { readonly warnings: readonly string[] }> {
+): Promise<Plan & { readonly warnings: readonly Message[] }> {
   let plan = await makePlan(false);
   for (const problem of conflictingOptions(options, plan.parameters))
     throw new Failure('bad-option', `${problem}: omit the option, or correct it`);

@@ -17,7 +17,6 @@ import { queryCib } from '../pacemaker/access';
 import { fenceId, isArbiterId } from '../pacemaker/fencing/devices';
 import { defaultFencing, readFencing } from '../pacemaker/fencing/topology';
 import { flagsOf, optionValues } from '../setup/read-options';
-import { warn } from './arguments';
 import { addOptions } from './command';
 import { print, tell } from './terminal';
 
@@ -118,6 +117,6 @@ async function fencingToGenerate(texts: readonly string[]) {
       'none of these devices powers a node off, so a fenced node keeps the virtual address: add one that does',
     );
   }
-  for (const warning of warnings) warn('xcatha-setup', warning);
+  for (const warning of warnings) tell(warning, 'xcatha-setup: warning: ');
   return { fences, existing };
 }

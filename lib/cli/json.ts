@@ -1,3 +1,4 @@
+import { findingText, type Message } from '../findings/finding';
 import { messageOf } from '../ocf/failure';
 import { notJoined, outdatedNodes } from '../runner/membership';
 import { SetupFailure } from '../runner/refusal';
@@ -68,7 +69,8 @@ export class JsonReporter implements Reporter {
     this.log(remark);
   }
 
-  warn(remark: string): void {
+  warn(message: Message): void {
+    const remark = findingText(message);
     if (!this.warnings.has(remark)) this.say(`warning: ${remark}`);
     this.warnings.add(remark);
   }
@@ -80,17 +82,17 @@ export function planAsJson({ context, checked, warnings, notes }: PreparedSetup)
     node: context.node,
     mode: context.mode,
     changes: hasWork(checked) || context.journal.unfinished,
-    warnings,
+    warnings: warnings.map(findingText),
     steps: withStepAliases(planLines(checked, context).map(planLineAsJson)),
     takes: context.inventory ?? null,
-    notes,
+    notes: notes.map(findingText),
   });
 }
 
 /** Formats a plan that has only a preliminary step, such as installing xCAT. `rest` explains what happens to the other steps. */
 export function firstStepAsJson(line: PlanLine, rest: string, node: string | null = null): string {
   const changes = line.finding.state === 'todo';
-  const warnings = [rest, ...(line.finding.warnings ?? [])];
+  const warnings = [rest, ...(line.finding.warnings ?? [])].map(findingText);
   return jsonText({ node, mode: null, changes, warnings, steps: [planLineAsJson(line)], takes: null, notes: [] });
 }
 
@@ -113,7 +115,7 @@ export function outcomeAsJson(
     error: error === undefined ? null : messageOf(error),
     notTakenBack: leftoversOf(error),
     waitingFor: run.waitingFor,
-    warnings: run.warnings,
+    warnings: run.warnings.map(findingText),
     steps: withStepAliases(reporter.steps),
     remarks: reporter.remarks,
     takenBack: reporter.takenBack,
@@ -129,9 +131,10 @@ export function removalPlanAsJson(
   node: string | null,
   lines: readonly PlanLine[],
   takesBack?: readonly string[],
-  warnings: readonly string[] = [],
+  planned: readonly Message[] = [],
 ): string {
   const changes = takesBack !== undefined || lines.some(({ finding }) => finding.state === 'todo');
+  const warnings = planned.map(findingText);
   return jsonText({ node, changes, takesBack: takesBack ?? [], steps: lines.map(planLineAsJson), warnings });
 }
 

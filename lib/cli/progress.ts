@@ -1,5 +1,6 @@
+import { findingText, type Message, observed, summaryOf } from '../findings/finding';
 import type { Reporter, StepResult } from '../runner/reporter';
-import { clockSince, coloured, type Terminal, waitingLine } from './terminal';
+import { clockSince, coloured, printed, type Terminal, waitingLine } from './terminal';
 
 /** The interval between progress lines when the output is not a terminal. */
 const plainEveryMs = 10_000;
@@ -17,7 +18,7 @@ export class ProgressReporter implements Reporter {
   private title = '';
   private stepStarted = 0;
   private lastPlain = 0;
-  private readonly warnings = new Set<string>();
+  private readonly warnings = new Map<string, Message>();
 
   constructor(
     private readonly terminal: Terminal,
@@ -53,21 +54,24 @@ export class ProgressReporter implements Reporter {
     this.line(this.title);
   }
 
-  /** Takes note of the warnings that were shown with the plan. They appear again only at the end. */
-  expectWarnings(planned: readonly string[]): void {
-    for (const text of planned) this.warnings.add(text);
+  /** Takes note of the warnings that were shown with the plan, and logs them. */
+  expectWarnings(planned: readonly Message[]): void {
+    for (const message of planned) this.warn(message, false);
   }
 
-  warn(text: string): void {
-    if (!this.warnings.has(text)) this.warningLine(text);
-    this.warnings.add(text);
+  warn(message: Message, isShown = true): void {
+    const text = findingText(message);
+    if (this.warnings.has(text)) return;
+    this.warnings.set(text, message);
+    this.log(`warning: ${text}`);
+    if (isShown) this.showWarning(message);
   }
 
-  /** Lists all warnings of the plan and the run, which have scrolled away by its end. */
+  /** The warnings of the plan and the run have scrolled away by its end. This names each, without repeating its list and its remedy. */
   repeatWarnings(): void {
     const { size } = this.warnings;
     if (size > 0) this.line(`finished with ${size === 1 ? '1 warning' : `${size} warnings`}:`);
-    for (const text of this.warnings) this.warningLine(text);
+    for (const message of this.warnings.values()) this.showWarning(summaryOf(message));
   }
 
   say(text: string): void {
@@ -80,7 +84,8 @@ export class ProgressReporter implements Reporter {
     this.log(text.replace(/\x1b\[\d+m/g, ''));
   }
 
-  private warningLine(text: string): void {
-    this.line(coloured(this.terminal, 'yellow', `warning: ${text}`));
+  private showWarning(message: Message): void {
+    const text = printed(observed(message), `${clockSince(this.started)} warning: `, this.terminal);
+    this.terminal.write(text.replace('warning:', coloured(this.terminal, 'yellow', '$&')));
   }
 }

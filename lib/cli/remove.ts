@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
 import { planOf } from '../backup/restore/plan';
-import { findingMessage } from '../findings/render';
 import { Journal } from '../journal/journal';
 import type { Options } from '../options';
 import { checkPlan, performRemoval, plannedWarnings } from '../runner/runner';
@@ -85,7 +84,7 @@ async function removal(context: RemovalContext): Promise<Change> {
   const { node, withoutStorage, takesData, attachments } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
-  const left = (await leftToAdministrator(context)).map(findingMessage);
+  const left = await leftToAdministrator(context);
   const replaced = takesData ? attachments.map(({ path }) => path) : [];
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
   return {

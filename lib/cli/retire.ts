@@ -71,5 +71,5 @@ function configWarnings(request: Retired, file: string | undefined): string[] {
 
 function closingText({ request, isActive, others }: Retirement): string {
   if (!isActive || others.length === 0) return 'done';
-  return `done; unless you already have, run this on ${others.join(', ')} too: ${retireCommand(request)}`;
+  return `done; unless you already have, run this on ${others.join(', ')} too:\n  ${retireCommand(request)}`;
 }

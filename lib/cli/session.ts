@@ -2,12 +2,13 @@ import { write } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { promisify } from 'node:util';
+import type { Message } from '../findings/finding';
 import { useSeparateProcessGroups } from '../host/programs/run';
 import { openSyslog } from '../host/syslog';
 import { errnoOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { maskKeys } from '../ocf/secrets';
-import { standardTerminal, type Terminal, waitingLine } from './terminal';
+import { printed, standardTerminal, type Terminal, waitingLine } from './terminal';
 
 const interruptions = ['SIGINT', 'SIGTERM'] as const;
 /** The delay before retrying a write to a full pipe. */
@@ -48,12 +49,12 @@ export class Session {
   }
 
   /** Writes a message to standard error. */
-  readonly say = (text: string): void => {
-    this.stderr.write(`${this.program}: ${text}\n`);
+  readonly say = (message: Message, kind = ''): void => {
+    this.stderr.write(printed(message, `${this.program}: ${kind}`, this.stderr));
   };
 
   /** Shows only warnings and errors, such as the rare but important ones about the owner record. */
-  readonly log: Log = { ...noLog, warning: (text) => this.say(`warning: ${text}`), error: this.say };
+  readonly log: Log = { ...noLog, warning: (text) => this.say(text, 'warning: '), error: this.say };
 
   /** From the first call on, Ctrl-C and kill abort the returned signal instead of ending the program. */
   catchInterruptions(): AbortSignal {

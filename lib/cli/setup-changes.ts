@@ -1,6 +1,8 @@
 import { planOf } from '../backup/restore/plan';
 import { groupId } from '../cluster/configuration/model';
-import { type Remedy, remedyText } from '../findings/remedy';
+import { observed } from '../findings/finding';
+import { type Remedy, remedy } from '../findings/remedy';
+import { remedyLines } from '../findings/render';
 import { remountAdvice } from '../inspection/rules/mounts';
 import type { SetupOptions } from '../options';
 import { notJoined, outdatedText, staysStopped } from '../runner/membership';
@@ -14,6 +16,7 @@ import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
 import type { Change, Driver } from './driver';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
 import { describePlan, planLines, planQuestion } from './plan';
+import { printed, proseWidth } from './terminal';
 
 /**
  * Plans and runs a set-up or a restore. Its steps can only be planned once xCAT is installed and the shared directory is mounted, so each
@@ -73,13 +76,17 @@ function preliminaryStep(step: Preliminary, directory: string): Change {
 
 async function runSteps(driver: Driver, prepared: PreparedSetup): Promise<void> {
   const { checked, context } = prepared;
+  const { stdout } = driver.session;
+  const next = `\n${remedyLines(nextSteps(prepared), { label: 'Next: ', width: proseWidth(stdout) }).join('\n')}\n`;
   await driver.carryOut({
     name: context.options.restore ? 'the restore' : 'the set-up',
-    plan: describePlan(planLines(checked, context)) + prepared.notes.map((note) => `note: ${note}\n`).join(''),
+    plan:
+      describePlan(planLines(checked, context)) +
+      prepared.notes.map((note) => printed(observed(note), '   note: ', stdout)).join(''),
     warnings: prepared.warnings,
     switches: switchedPaths(prepared),
     question: questionOf(prepared),
-    nothingToDo: hasWork(checked) ? undefined : `nothing to do: ${context.node} is set up\n${nextSteps(prepared)}`,
+    nothingToDo: hasWork(checked) ? undefined : `nothing to do: ${context.node} is set up\n${next}`,
     opening: `${nodeRoleText(context)} of the management node ${context.hostname} (${context.address.ip})`,
     // With nothing to do, this still completes the journal of a run that was killed after its last step.
     run: (reporter, stop) => performPlan(checked, context, reporter, stop),
@@ -89,7 +96,7 @@ async function runSteps(driver: Driver, prepared: PreparedSetup): Promise<void> 
       asJson: (reporter, error, warnings) => runAsJson({ ...prepared, warnings }, reporter, error),
     },
   });
-  if (hasWork(checked)) driver.conclude(nextSteps(prepared));
+  if (hasWork(checked)) driver.conclude(next);
 }
 
 function switchedPaths({ context: { options, mode, attachments, newShares } }: PreparedSetup): SwitchedPath[] {
@@ -116,34 +123,29 @@ function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['co
 }
 
 /** What the administrator does next. */
-function nextSteps({ context }: PreparedSetup): string {
-  const waiting = notJoined(context);
+function nextSteps({ context }: PreparedSetup): Remedy {
+  const names = notJoined(context).join(', ');
   if (context.options.restore && context.registered) {
-    const others = waiting.length > 0 ? `; then run xcatha-setup on ${waiting.join(', ')}` : '';
-    return `\nthe cluster starts the management node: watch it with xcatha-setup status${others}\n`;
+    const watch = remedy`the cluster starts the management node; watch it with ${{ command: 'xcatha-setup status' }}`;
+    return [watch, names && `then run xcatha-setup on ${names}`];
   }
-  const names = waiting.join(', ');
   if (staysStopped(context)) {
-    const remount = context.filesystem && remountAdvice(context.filesystem, context.directory);
-    const lines = [
+    return [
       `xCAT, DNS and DHCP are off until ${names} has been set up too: run xcatha-setup there`,
-      ...(remount ? [remount] : []),
-      'to start them now, and leave the storage to the cluster: xcatha-setup --serve-at-once',
+      context.filesystem ? remountAdvice(context.filesystem, context.directory) : [],
+      remedy`to start them now, and leave the storage to the cluster: ${{ command: 'xcatha-setup --serve-at-once' }}`,
     ];
-    return `${lines.join('\n')}\n`;
   }
-  if (waiting.length > 0) return `\n${names} cannot take over until it has been set up: run xcatha-setup there\n`;
-  const outdated = outdatedText(context);
-  if (outdated !== undefined) return `\n${outdated}\n`;
-  const next: [Remedy, string][] = [
-    [{ status: true }, 'show the active node'],
-    ['lsxcatd -a', 'on the active node: check that xCAT responds'],
-    ['xcatha-setup check', 'on each node: list what still needs attention'],
-    ['xcatha-failover --deactivate', 'on the active node: move the management node to the other node'],
-    [{ move: groupId }, 'the same, without a warning about running xCAT commands'],
-    // From 0.11 on, pcs clears the constraint itself.
-    [{ clear: groupId }, 'after that command: allow failover again'],
-  ];
-  const lines = next.map(([command, what]) => `  ${remedyText(command).padEnd(36)}${what}\n`);
-  return `\nNext:\n${lines.join('')}`;
+  if (names) return `${names} cannot take over until it has been set up: run xcatha-setup there`;
+  return (
+    outdatedText(context) ?? [
+      ['show the active node', { status: true }],
+      ['on the active node, check that xCAT responds', { command: 'lsxcatd -a' }],
+      ['on each node, list what still needs attention', { command: 'xcatha-setup check' }],
+      ['on the active node, move the management node to the other node', { command: 'xcatha-failover --deactivate' }],
+      ['or, without a warning about running xCAT commands', { move: groupId }],
+      // From 0.11 on, pcs clears the constraint itself.
+      ['after that command, allow failover again', { clear: groupId }],
+    ]
+  );
 }

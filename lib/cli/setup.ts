@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { awaitJoin } from '../cluster/state/joining';
+import { reworded } from '../findings/finding';
 import type { OptionTexts, SetupOptions } from '../options';
 import { Refusal } from '../runner/refusal';
 import { completeOptions, takenText } from '../setup/known-options';
@@ -81,7 +82,9 @@ export function setupCommand(): Command {
   const placed = addConfigFile(program);
   // Adds the configuration file's name and line to each refusal of an option that was set there.
   const withLocations = (error: unknown) => {
-    throw error instanceof Refusal ? new Refusal(error.problems.map(placed)) : error;
+    throw error instanceof Refusal
+      ? new Refusal(error.problems.map((one) => (typeof one === 'string' ? placed(one) : reworded(one, placed))))
+      : error;
   };
   return program.action(() => {
     const given = givenTexts(program);

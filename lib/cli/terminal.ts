@@ -1,4 +1,5 @@
-import { plainWidth } from '../findings/render';
+import type { Message } from '../findings/finding';
+import { plainWidth, render } from '../findings/render';
 import { writeOut } from '../host/files/output';
 import { waitingText } from '../host/waiting';
 import { errnoOf, messageOf } from '../ocf/failure';
@@ -17,7 +18,7 @@ export interface Terminal {
 export function standardTerminal(stream: NodeJS.WriteStream): Terminal {
   const interactive = stream.isTTY === true && process.env.TERM !== 'dumb';
   // The command must continue if the reader goes away (head, a closed connection).
-  stream.on('error', () => {});
+  if (stream.listenerCount('error') === 0) stream.on('error', () => {});
   return {
     write: (text) => stream.write(text),
     interactive,
@@ -32,6 +33,12 @@ export function proseWidth({ interactive, columns }: Terminal): number {
   return interactive ? columns : plainWidth;
 }
 
+/** A message as text for a terminal or file. A plain string, such as an error in an option, stays one line. */
+export function printed(message: Message, label: string, terminal: Terminal): string {
+  if (typeof message === 'string') return `${label}${message}\n`;
+  return `${render(message, { label, width: proseWidth(terminal) }).join('\n')}\n`;
+}
+
 const codes = { red: 31, green: 32, yellow: 33, dim: 2, bold: 1 } as const;
 
 /** Colours a text, if the terminal uses colours. */
@@ -40,9 +47,9 @@ export function coloured(terminal: Terminal, colour: keyof typeof codes, text: s
 }
 
 /** Writes a message of xcatha-setup to standard error, in a command that has no Session. */
-export function tell(text: string): void {
+export function tell(message: Message, label = 'xcatha-setup: '): void {
   waitingLine.beforeOutput('\n');
-  process.stderr.write(`xcatha-setup: ${maskKeys(text)}\n`);
+  process.stderr.write(maskKeys(printed(message, label, standardTerminal(process.stderr))));
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { Message } from '../findings/finding';
 import { type CommandResult, failureCause, type RunOptions } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -38,7 +39,7 @@ export interface Provision {
   /** The variable that xCAT's own set-up program takes its password from. */
   readonly passwordVariable: string;
   /** Lists the prerequisites that this node lacks, each with advice. `address` is the main virtual one. */
-  readonly missing: (address: string) => string[];
+  readonly missing: (address: string) => Message[];
   /** What will be done, for the plan. */
   readonly plan: (wanted: WantedDatabase) => string[];
   /** Returns the line for cfgloc. */

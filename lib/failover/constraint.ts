@@ -1,7 +1,8 @@
 import { cleanupOf, groupId } from '../cluster/configuration/model';
-import { isSameMove, type MoveConstraint, moveConstraints, otherMoveText } from '../cluster/state/group';
+import { isSameMove, type MoveConstraint, moveConstraints, otherMoveFinding } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/situation';
-import { remedyText } from '../findings/remedy';
+import { failureOf, problem } from '../findings/finding';
+import { remedy, showFailures } from '../findings/remedy';
 import { forget, recall, remember } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
@@ -71,7 +72,7 @@ export function classifyMoves(cib: Cib, now = Date.now() / 1000): Moves {
 
 /** Two moves at once would stop and start the services for nothing. @throws Failure `move-under-way`. */
 export function requireNoOtherMove([other]: readonly MoveConstraint[]): void {
-  if (other) throw new Failure('move-under-way', otherMoveText(other));
+  if (other) throw failureOf('move-under-way', otherMoveFinding(other));
 }
 
 /** The command that moves the group to a node, or bans it from there. */
@@ -105,15 +106,14 @@ export function alreadyThereFailure(node: string, resources: readonly ResourceSt
   const how = missing.map(({ id, role, failed }) => (failed ? `${id} has failed` : `${id} is ${role}`));
   const what = how.length > 0 ? `${how.join(', ')} there` : 'a resource is not started there yet';
   const ids = missing.map(({ id }) => id);
-  const cleanup = remedyText(cleanupOf(ids));
-  const advice = `wait until the cluster is done (crm_resource --wait), or see why with crm_mon -1, and then ${cleanup}`;
-  return new Failure('already-there', `${node} already has ${groupId}, but ${what}: ${advice}`);
+  const advice = remedy`wait until the cluster is done: ${{ command: 'crm_resource --wait' }}; or see why: ${showFailures}; and then ${cleanupOf(ids)}`;
+  return failureOf('already-there', problem(`${node} already has ${groupId}, but ${what}`, advice));
 }
 
 /** Detects another move that began at the same instant. Both are then abandoned. @throws Failure `failover-failed`. */
 export async function requireOnlyMove(own: OwnConstraint): Promise<void> {
   const other = classifyMoves(await queryCib()).others.find((constraint) => !isSameMove(constraint, own));
-  if (other) throw new Failure('failover-failed', otherMoveText(other));
+  if (other) throw failureOf('failover-failed', otherMoveFinding(other));
 }
 
 /** The command that clears this constraint, and no other one. */

@@ -1,7 +1,6 @@
 import { groupId } from '../cluster/configuration/model';
 import { type MoveConstraint, registeredParameters, stoppedOnPurpose } from '../cluster/state/group';
-import { mergeFindings } from '../findings/finding';
-import { findingMessage } from '../findings/render';
+import { failureOf, headed, mergeFindings } from '../findings/finding';
 import { answersTo, valueIfKnown } from '../inspection/fact';
 import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
 import type { Forecast } from '../inspection/facts/forecast';
@@ -77,7 +76,7 @@ export function destinations(
   const [obstacle] = found.data ? startObstacles(found, found.data) : groupObstacles(found);
   if (obstacle) {
     const id = groupObstacles(found)[0]?.id ?? 'group-stopped';
-    throw new Failure(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', findingMessage(obstacle));
+    throw failureOf(id satisfies 'no-quorum' | 'group-unmanaged' | 'group-stopped', obstacle);
   }
   const obstaclesOf = (name: string) =>
     [...takeoverObstacles(found, forecast, name), ...(found.database ? [found.database] : [])].filter(
@@ -86,14 +85,11 @@ export function destinations(
   if (direction === 'deactivate') {
     const { fit, why } = successors(found, node, obstaclesOf);
     if (fit.length > 0) return fit;
-    throw new Failure('no-other-node', `no other node can become the management node: ${findingMessage(why)}`);
+    throw failureOf('no-other-node', headed('no other node can become the management node', why));
   }
   const why = obstaclesOf(node);
   if (why.length > 0)
-    throw new Failure(
-      'node-unfit',
-      `${node} cannot become the management node: ${findingMessage(mergeFindings(...why))}`,
-    );
+    throw failureOf('node-unfit', headed(`${node} cannot become the management node`, mergeFindings(...why)));
   // crm_resource refuses to move a group to its current node, even if the group is only partly started.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
   if (places.size === 1 && places.has(node)) throw alreadyThereFailure(node, situation.resources);

@@ -1,6 +1,7 @@
 import { groupFailures } from '../cluster/state/failures';
+import { failureOf, problem } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import type { Deadline } from '../ocf/deadline';
-import { Failure } from '../ocf/failure';
 import { isExhausted, measureSpace } from '../shared-data/reserve';
 import { engineOf } from '../xcat/layout';
 import type { FailoverState } from './failover-state';
@@ -15,8 +16,11 @@ export async function requireRoomForTakeover(cluster: FailoverState, deadline: D
   // Hung storage must not block the move: it is a good reason for one.
   const room = await measureSpace(directory, deadline).catch(() => undefined);
   if (!(room ? isExhausted(room, database) : isReportedExhausted(cluster))) return;
-  const advice = `free some space there first (df -h ${directory}; df -i ${directory})`;
-  throw new Failure('no-room', `${directory} has no room for a takeover, so ${database} would not start: ${advice}`);
+  const advice = remedy`free some space there first; this shows what is used: ${{ command: `df -h ${directory}` }} ${{ command: `df -i ${directory}` }}`;
+  throw failureOf(
+    'no-room',
+    problem(`${directory} has no room for a takeover, so ${database} would not start`, advice),
+  );
 }
 
 /** Uses the monitor's result, for a disk that only the active node has mounted. */

@@ -1,3 +1,4 @@
+import type { Message } from '../findings/finding';
 import type { Reporter } from '../runner/reporter';
 
 /** Whether this node is to become the management node, or to give that up. */
@@ -30,7 +31,7 @@ export interface FailoverPlan {
   /** The node whose xcatd it would stop, if any. */
   readonly stops?: { readonly node: string; readonly isHere: boolean } | undefined;
   /** Known problems that may make the failover fail. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Message[];
   /** Performs the failover and describes the resulting state. @throws Failure. */
   execute(work: FailoverIo): Promise<string>;
 }

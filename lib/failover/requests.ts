@@ -1,3 +1,5 @@
+import { failureOf, problem } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { line, listOf } from '../host/files/shape';
 import { endangeredProcesses } from '../host/storage/disk-holders';
 import { holdersText } from '../inspection/rules/data';
@@ -55,8 +57,8 @@ export async function waitForRequests(
   const requests = first?.count ? await pollUntil(ask, (now) => !now?.count, Deadline.in(limitMs), everyMs) : first;
   if (force || requests?.count === 0) return;
   if (!requests) {
-    const advice = `run xcatha-failover --deactivate on ${stops.node}, or add --force`;
-    throw new Failure('requests-unknown', `${stops.node} does not report its xCAT requests: ${advice}`);
+    const advice = remedy`run on ${stops.node}: ${{ command: 'xcatha-failover --deactivate' }}; or add --force`;
+    throw failureOf('requests-unknown', problem(`${stops.node} does not report its xCAT requests`, advice));
   }
   const text = `after ${limitMs / 1000} s, ${stops.node} is still running ${requestsText(requests)}`;
   throw new Failure('requests-running', `${text}; nothing was moved: try again later, or add --force`);

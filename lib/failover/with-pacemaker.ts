@@ -4,8 +4,7 @@ import { isSameMove, moveConstraints } from '../cluster/state/group';
 import { clusterSituation, failedText, isInTransition, type Situation } from '../cluster/state/situation';
 import { unitFindings } from '../features/units/checks';
 import { unitStates, unitTimeouts } from '../features/units/resources';
-import { findingText } from '../findings/finding';
-import { findingMessage } from '../findings/render';
+import { findingText, headed } from '../findings/finding';
 import { forecastMove } from '../inspection/facts/forecast';
 import { nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { Deadline } from '../ocf/deadline';
@@ -74,7 +73,7 @@ export async function planWithPacemaker(
     await clearLeftovers(work);
     const now = await move(found, own, targets, work);
     const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
-    for (const finding of findings) work.show.warn(findingMessage(finding));
+    for (const finding of findings) work.show.warn(finding);
     requireCleanMove(situation, now);
     return activeNodeText(node, now);
   };
@@ -84,7 +83,7 @@ export async function planWithPacemaker(
   // A failed readiness test only causes a warning: the result may be minutes old, and the fault already repaired.
   const warnings = (await readReadiness(found, deadline))
     .filter((one) => targets.includes(one.node))
-    .flatMap((one) => one.reasons.map((reason) => `${readinessText(one)}: ${findingMessage(reason)}`));
+    .flatMap((one) => one.reasons.map((reason) => headed(readinessText(one), reason)));
   return { parameters, plan, currentState: standing, stops, warnings, execute: go };
 }
 
@@ -122,7 +121,7 @@ export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
   for (;;) {
     const rests = await clusterAtRest(deadline.remaining(), stop);
     if (stop.aborted) {
-      throw new Failure('failover-interrupted', 'interrupted; the cluster finishes its transition: see crm_mon -1');
+      throw new Failure('failover-interrupted', 'interrupted; the cluster finishes its transition: see crm_mon');
     }
     try {
       const now = await clusterSituation();
@@ -187,7 +186,7 @@ export async function moveFailure(
   if (!moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
     why.push('the move constraint was cleared or replaced by someone else');
   }
-  const reasons = why.length > 0 ? why.join('; ') : 'crm_mon -1 shows what the cluster is waiting for';
+  const reasons = why.length > 0 ? why.join('; ') : 'crm_mon shows what the cluster is waiting for';
   return new Failure('failover-failed', `${targets.join(' or ')} did not become the management node: ${reasons}`);
 }
 

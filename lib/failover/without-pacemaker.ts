@@ -5,6 +5,8 @@ import { registeredUnits } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
 import { extraVipDefinition, extraVipParameters, registeredExtraVipParameters } from '../features/extra-vips/resources';
 import { startSiteUnits, stopSiteUnits, unitsToChange } from '../features/units/failover';
+import { failureOf, problem } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { Journal } from '../journal/journal';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
@@ -80,10 +82,9 @@ async function requireNoOwner(
   }
   const owner = await readOwner(directory, deadline);
   if (owner?.state !== 'held' || owner.node === claimantFor(node).node || owner.node === ownerOff) return;
-  throw new Failure(
-    'owner-held',
-    `${directory} is owned by ${owner.node}, and without Pacemaker it is unknown whether that node still uses it: if the cluster is running there, start it here too (systemctl start corosync pacemaker) and run this again; otherwise run xcatha-failover --deactivate on ${owner.node}, or, if you are sure that it is powered off, add --owner-is-off ${owner.node} here`,
-  );
+  const seen = `${directory} is owned by ${owner.node}, and without Pacemaker it is unknown whether that node still uses it`;
+  const advice = remedy`if the cluster is running there, start it here too: ${{ command: 'systemctl start corosync pacemaker' }}; and run this again; otherwise run on ${owner.node}: ${{ command: 'xcatha-failover --deactivate' }}; or, if you are sure that it is powered off, add --owner-is-off ${owner.node} here`;
+  throw failureOf('owner-held', problem(seen, advice));
 }
 
 /** Whether all resources are active. A failed probe counts as inactive; the start or stop then reports the fault. */

@@ -1,6 +1,6 @@
 import type { ClusterOptions, Companion } from '../cluster/configuration/model';
 import type { Retired, stillRegistered } from '../cluster/state/retired';
-import type { Finding } from '../findings/finding';
+import type { Finding, Message } from '../findings/finding';
 import type { VirtualAddress } from '../host/network/virtual-address';
 import type { CrmHandler } from '../host/storage/drbd-configuration';
 import type { Cluster } from '../inspection/facts/cluster';
@@ -33,7 +33,7 @@ export interface Feature {
   notRestored?(
     backup: { readonly options: OptionTexts; readonly shares: readonly string[] },
     context: SetupContext,
-  ): string[];
+  ): Message[];
 }
 
 /** The preflight of a feature that provides the shared directory itself. Its storage.ts exports it. */

@@ -1,4 +1,5 @@
-import { type ClusterShell, type Remedy, remedyText } from './remedy';
+import { Failure, messageOf } from '../ocf/failure';
+import { type Remedy, remedyText } from './remedy';
 
 /**
  * From best to worst. `skipped`: the rule does not apply to this node now. `unknown`: its facts are not available. `warning`: the
@@ -21,6 +22,8 @@ export interface Observation {
 export interface Finding extends Observation {
   /** The id of the check that reports it, or of the failover's refusal. */
   readonly id?: string;
+  /** The id of a check that looks at the same thing. If that reports it, `check` only refers to it. */
+  readonly sameAs?: string;
   readonly severity: Severity;
   readonly remedy?: Remedy;
   /** The findings that were merged into this one. They are printed in its place, each with its own remedy. */
@@ -43,13 +46,22 @@ export function problem(seen: Observation | string, remedy: Remedy): Finding {
   return { severity: 'problem', ...observed(seen), remedy };
 }
 
-function observed(seen: Observation | string): Observation {
+export function unknown(evidence: string, remedy?: Remedy): Finding {
+  return { severity: 'unknown', evidence, ...(remedy && { remedy }) };
+}
+
+export function observed(seen: Message): Exclude<Message, string> {
   return typeof seen === 'string' ? { evidence: seen } : seen;
 }
 
 /** A list that may be long. It is printed with a line for each item, unless there is only one. */
-export function listed(summary: string, items: readonly string[]): Observation {
-  return { evidence: `${summary}: ${sampleText(items)}`, ...(items.length > 1 && { summary, items }) };
+export function listed(summary: string, items: readonly string[], joint = ': '): Observation {
+  return { evidence: `${summary}${joint}${sampleText(items)}`, ...(items.length > 1 && { summary, items }) };
+}
+
+/** A list of statements. Their number and `what`, such as "files differ", are printed above them. */
+export function counted(what: string, items: readonly string[]): Observation {
+  return { ...listed(`${items.length} ${what}`, items), evidence: sampleText(items) };
 }
 
 export function isProblem(finding: Finding | undefined): finding is Finding {
@@ -64,7 +76,9 @@ export function mergeFindings(...findings: readonly (Finding | undefined | false
   const all = findings.flatMap((one) => one || []);
   const wrong = all.filter(({ severity }) => severity !== 'ok');
   const shown = wrong.length > 0 ? wrong : all;
-  const parts = distinct(shown.flatMap(partsInContext));
+  // Parts that leave their heading behind each begin with it.
+  const own = (one: Finding) => one.parts?.map((part) => (one.summary ? headed(one.summary, part) : part)) ?? one;
+  const parts = distinct(shown.flatMap(own), findingText);
   return {
     severity: severities.findLast((severity) => shown.some((one) => one.severity === severity)) ?? 'ok',
     evidence: [...new Set(shown.map(({ evidence }) => evidence).filter(Boolean))].join('; '),
@@ -73,8 +87,8 @@ export function mergeFindings(...findings: readonly (Finding | undefined | false
   };
 }
 
-function distinct<T>(values: readonly T[]): T[] {
-  return [...new Map(values.map((value) => [JSON.stringify(value), value])).values()];
+export function distinct<T>(values: readonly T[], keyOf: (value: T) => string = JSON.stringify): T[] {
+  return [...new Map(values.map((value) => [keyOf(value), value])).values()];
 }
 
 /** The findings that were merged into one, or else that one. */
@@ -82,25 +96,44 @@ export function partsOf<T extends Partial<Finding>>(finding: T): readonly (T | F
   return finding.parts ?? [finding];
 }
 
-/** Parts that leave their heading behind each begin with it. */
-function partsInContext(finding: Finding): readonly Finding[] {
-  const { parts, summary } = finding;
-  return parts && summary ? parts.map((part) => headed(summary, part)) : partsOf(finding);
-}
-
 /** Puts a finding under a heading, such as its consequence. */
 export function headed(heading: string, finding: Finding): Finding {
-  const { evidence, summary, parts } = finding;
-  const whole = { ...finding, evidence: `${heading}: ${evidence}` };
-  if (summary) return { ...whole, summary: `${heading}: ${summary}` };
-  if (parts?.length === 1) return { ...whole, parts: parts.map((part) => headed(heading, part)) };
-  return parts ? { ...whole, summary: heading } : whole;
+  const whole = reworded(finding, (text) => `${heading}: ${text}`);
+  if (finding.summary || !finding.parts || finding.parts.length < 2) return whole;
+  return { ...finding, evidence: whole.evidence, summary: heading };
+}
+
+/** Changes the evidence, and what is printed first in its place. */
+export function reworded<T extends Exclude<Message, string>>(given: T | string, change: (text: string) => string): T {
+  const finding = observed(given) as T;
+  const { evidence, summary, parts: [first, ...rest] = [] } = finding;
+  const printed = summary ? { summary: change(summary) } : first && { parts: [reworded(first, change), ...rest] };
+  return { ...finding, evidence: change(evidence), ...printed };
+}
+
+/** A Failure that a command prints as a finding, by way of messageFor. */
+export function failureOf(id: Failure['id'], finding: Message): Failure {
+  return Object.assign(new Failure(id, findingText(finding)), { finding });
+}
+
+export function errorOf(finding: Message): Error {
+  return Object.assign(new Error(findingText(finding)), { finding });
+}
+
+export function messageFor(error: unknown): Message {
+  return (error as { finding?: Message } | undefined)?.finding ?? messageOf(error);
+}
+
+/** What a message is about, without its items and its remedy. */
+export function summaryOf(message: Message): string {
+  const { summary, parts, evidence } = observed(message);
+  return summary ?? parts?.map(summaryOf).join('; ') ?? evidence;
 }
 
 /** A message in one line, for JSON and logs: what was seen, then what to do. */
-export function findingText(message: Message, shell?: ClusterShell): string {
-  if (typeof message === 'string') return message;
-  return [message.evidence, remedyText(message.remedy ?? '', shell)].filter(Boolean).join(': ');
+export function findingText(message: Message): string {
+  const { evidence, remedy = '' } = observed(message);
+  return [evidence, remedyText(remedy)].filter(Boolean).join(': ');
 }
 
 /** Formats a list as "a, b and c". */

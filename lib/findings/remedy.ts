@@ -121,10 +121,15 @@ export function onlyOnNode(node: string, command: string): Command {
   return { ...guarded(isNodeTest(node), command, `this is for ${node}`), host: node };
 }
 
+export const undoRun: Command = { command: 'xcatha-setup rollback' };
+export const showFailures: Command = { command: 'crm_mon -1rf' };
+
 export const isActiveTest = 'xcatha-failover --is-active';
 
-export function onlyWhileActive(command: string): Command {
-  return guarded(isActiveTest, command, 'this is for the active node');
+/** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
+export function savingFirst(paths: string, command: string): Command {
+  const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;
+  return guarded(isActiveTest, `${save} && ${command}`, 'this is for the active node');
 }
 
 /** For a command that treats `node` as gone. It also refuses if the cluster does not answer. */

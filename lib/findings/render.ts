@@ -1,4 +1,4 @@
-import { type Finding, findingText, type Message, partsOf, sampleOf } from './finding';
+import { type Message, partsOf, sampleOf } from './finding';
 import { type ClusterShell, commandsOf, type Remedy, stepsOf } from './remedy';
 
 /** The width of prose where the output is no terminal. */
@@ -30,14 +30,14 @@ export function render(message: Message, layout: Layout = {}): string[] {
       ...wrap(summary ? `${summary}:` : evidence, heading ? margin : label, width),
       ...(layout.allItems ? items : sampleOf(items)).flatMap((item) => wrap(item, `${margin}- `, width)),
     ]);
-    const lead = message.severity === 'ok' ? 'note:  ' : 'to do: ';
-    return [...seen, ...remedyLines(alike[0]?.remedy ?? '', lead.padStart(label.length || lead.length + 2), layout)];
+    const lead = (message.severity === 'ok' ? 'note:  ' : '  to do: ').padStart(label.length);
+    return [...seen, ...remedyLines(alike[0]?.remedy ?? '', { ...layout, label: lead })];
   });
   return [...(heading ? wrap(`${heading}:`, label, width) : []), ...lines];
 }
 
 /** A command has a line of its own, below the sentence that introduces it. It is never wrapped, so that it can be pasted. */
-function remedyLines(remedy: Remedy, label: string, { width, shell }: Layout): string[] {
+export function remedyLines(remedy: Remedy, { label = '', width, shell }: Layout): string[] {
   const margin = ' '.repeat(label.length);
   const given = stepsOf(remedy);
   const steps = typeof given[0] === 'object' ? ['run', ...given] : given;
@@ -48,18 +48,12 @@ function remedyLines(remedy: Remedy, label: string, { width, shell }: Layout): s
   });
 }
 
-/** Prose after a label, broken at blanks only, so that a long path stays whole. A line of the text that is indented stays as it is. */
+/** Prose after a label. A long path stays whole, an option stays with the word before it, and an indented line stays as it is. */
 export function wrap(text: string, label = '', width = plainWidth): string[] {
   const room = Math.max(width - label.length, 20);
-  const longest = new RegExp(`\\S.{0,${room - 1}}(?= |$)|\\S+`, 'gs');
+  const longest = new RegExp(`\\S.{0,${room - 1}}(?= [^-]|$)|\\S+(?: -\\S*)*`, 'gs');
   return text
     .split('\n')
     .flatMap((line) => (line.startsWith(' ') ? line : (line.match(longest) ?? [])))
     .map((line, at) => `${at === 0 ? label : ' '.repeat(label.length)}${line}`.trimEnd());
-}
-
-/** The lines of a finding as one warning or refusal. Nothing may be appended to it, since it may end with a command. */
-export function findingMessage(finding: Pick<Finding, 'evidence' | 'remedy'>): string {
-  const hasCommand = stepsOf(finding.remedy ?? '').some((step) => typeof step !== 'string' && 'command' in step);
-  return hasCommand ? render({ severity: 'warning', ...finding }, { width: 9999 }).join('\n') : findingText(finding);
 }

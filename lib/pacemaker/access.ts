@@ -37,18 +37,19 @@ export function toolFailure(program: string, result: CommandResult): Failure {
 }
 
 /** The advice has a caveat because a single node has no quorum, so Pacemaker would stop the running resources. */
-export const startAdvice =
-  'systemctl start corosync pacemaker; if the management node still runs here, wait until another node is back';
+export const startAdvice = [
+  { command: 'systemctl start corosync pacemaker' },
+  'if the management node still runs here, wait until another node is back',
+];
 
 /** Reads the configuration. @throws Failure `missing-program` (5), `cluster-down` when the cluster does not answer. */
 export async function queryCib(access: ClusterAccess = {}): Promise<Cib> {
   const result = await runTool('cibadmin', ['--query'], access, { timeoutMs: 15_000 });
   if (result.missing) throw missingProgram('cibadmin');
   if (result.code !== 0) {
-    throw new Failure(
-      'cluster-down',
-      `the cluster does not answer on this node (${failureText(result)}): ${startAdvice}`,
-    );
+    const { failureOf } = await import('../findings/finding.js');
+    const evidence = `the cluster does not answer on this node (${failureText(result)})`;
+    throw failureOf('cluster-down', { evidence, remedy: startAdvice });
   }
   return parseCib(result.stdout);
 }

@@ -1,7 +1,8 @@
-import { type Finding, headed, mergeFindings, ok } from '../findings/finding';
+import { type Finding, headed, mergeFindings, ok, partsOf } from '../findings/finding';
 import { type Answers, NotApplicable, once, valueIfKnown } from '../inspection/fact';
 import { type Check, check, type SiteQuestions } from '../inspection/questions';
 import type { Deadline } from '../ocf/deadline';
+import { comparisons } from './comparison/comparisons';
 import { readReadiness } from './exchange';
 import { type Readiness, readinessText } from './verdict';
 
@@ -16,22 +17,29 @@ export function verdictQuestions(site: SiteQuestions, deadline: Deadline) {
 }
 
 /** Shows the verdicts of the readiness test, whose own rules need an exchange with the active node that `check` does not wait for. */
-export const readinessCheck: Check<Answers<ReturnType<typeof verdictQuestions>>> = check(
+export const readinessCheck: Check<Answers<SiteQuestions & ReturnType<typeof verdictQuestions>>> = check(
   'nodes-ready',
   'the passive node has passed its readiness test',
   (facts) => {
     if (facts.readiness.length === 0)
       throw new NotApplicable('no node is passive, or the management node does not run');
-    return mergeFindings(...facts.readiness.map(verdictFinding));
+    const verdicts = facts.readiness.map((one) => verdictFinding(one, valueIfKnown(facts.cluster)?.node));
+    return (verdicts.length === 1 && verdicts[0]) || mergeFindings(...verdicts);
   },
 );
 
 /** A warning at most: the verdict may be minutes old, and the repair already done. */
-function verdictFinding(readiness: Readiness): Finding {
+function verdictFinding(readiness: Readiness, here: string | undefined): Finding {
   const text = readinessText(readiness);
   // The state of the cluster has its own checks.
   const reasons = readiness.reasons.filter(({ id }) => id !== 'cluster-nodes');
-  if (reasons.length > 0) return { ...headed(text, mergeFindings(...reasons)), severity: 'warning' };
+  // Both nodes see a difference between them. Any other check looks only at the node on which it runs.
+  const isSeenHere = (id = '') => readiness.node === here || comparisons.some((one) => one.id === id);
+  const parts = reasons.flatMap(({ id, ...reason }) =>
+    partsOf(reason).map((part) => ({ ...part, ...(id && isSeenHere(id) && { sameAs: id }) })),
+  );
+  if (parts.length > 0)
+    return { ...headed(text, mergeFindings(...reasons)), severity: 'warning', summary: text, parts };
   const evidence = [text, ...readiness.remarks].join('; ');
   return readiness.state === 'ready' ? ok(evidence) : { severity: 'skipped', evidence };
 }

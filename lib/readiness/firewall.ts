@@ -1,6 +1,5 @@
 import { type Finding, listText, ok, warning } from '../findings/finding';
 import { remedy } from '../findings/remedy';
-import { findingMessage } from '../findings/render';
 import { askFirewalld } from '../host/network/firewalld';
 import { portText } from '../host/network/sockets';
 import { ownAddressBeside } from '../host/network/virtual-address';
@@ -56,9 +55,9 @@ export const firewallCheck: Check<FirewallFacts> = check(
 );
 
 /** The same for the set-up's plan. */
-export async function firewallWarnings(site: Site, deadline: Deadline): Promise<string[]> {
+export async function firewallWarnings(site: Site, deadline: Deadline): Promise<Finding[]> {
   const firewalld = await firewallQuestions(site, deadline).firewalld();
-  return valueIfKnown(firewalld)?.blocked.length ? [findingMessage(firewallFinding({ firewalld }))] : [];
+  return valueIfKnown(firewalld)?.blocked.length ? [firewallFinding({ firewalld })] : [];
 }
 
 function firewallFinding({ firewalld }: FirewallFacts): Finding {

@@ -1,4 +1,5 @@
-import { type Finding, problem } from '../findings/finding';
+import { type Finding, problem, unknown } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { readLocalFile } from '../host/files/local-file';
 import { address, fields, flag, listOf, number } from '../host/files/shape';
 import type { HeldAddress } from '../host/network/addresses';
@@ -50,8 +51,7 @@ export async function gatewayFindings(
   const rules = translated.length > 0 ? await sourceNatRules(deadline) : [];
   const onlyThere = ({ ip, prefix }: Network) =>
     `${ip} is the gateway of ${networkAddress(ip, prefix)}/${prefix}, but only ${activeNode}`;
-  const forwardAdvice =
-    'set net.ipv4.ip_forward=1 in /etc/sysctl.d, turn it off for no interface, and run sysctl --system';
+  const forwardAdvice = remedy`set net.ipv4.ip_forward=1 in /etc/sysctl.d, turn it off for no interface, and run ${{ command: 'sysctl --system' }}`;
   const ruleAdvice = `add the rule that nft list ruleset or iptables-save shows on ${activeNode}, and make it permanent`;
   return [
     ...needed
@@ -61,7 +61,7 @@ export async function gatewayFindings(
       const here = masquerades(rules, gateway);
       if (here !== undefined) return here ? [] : [problem(`${onlyThere(gateway)} masquerades for it`, ruleAdvice)];
       const evidence = `${onlyThere(gateway)} is known to masquerade for it: this node's rule has further conditions`;
-      return [{ severity: 'unknown', evidence, remedy: ruleAdvice }];
+      return [unknown(evidence, ruleAdvice)];
     }),
   ];
 }

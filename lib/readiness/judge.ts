@@ -1,4 +1,5 @@
-import { ageText, type Finding } from '../findings/finding';
+import { ageText, type Finding, unknown } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { NotApplicable, valueIfKnown } from '../inspection/fact';
 import type { Check } from '../inspection/questions';
 import { promotionObstacles } from '../inspection/rules/fence-peer';
@@ -83,8 +84,8 @@ export function judgeComparison(
   const why = pending.join(', and ');
   if (uptime - since < staleSeconds) return { since, reasons: [], remarks: [`the hosts are not compared yet: ${why}`] };
   const evidence = `the hosts have not been compared for ${ageText(uptime - since)}: ${why}`;
-  const remedy = 'run xcatha-setup check on both nodes, and see journalctl -u xcatha-compare';
-  return { since, reasons: [{ id: 'nodes-reporting', severity: 'unknown', evidence, remedy }], remarks: [] };
+  const advice = remedy`run xcatha-setup check on both nodes, and see ${{ command: 'journalctl -u xcatha-compare' }}`;
+  return { since, reasons: [{ id: 'nodes-reporting', severity: 'unknown', evidence, remedy: advice }], remarks: [] };
 }
 
 class Unanswered extends Error {
@@ -113,8 +114,7 @@ async function evaluateRule<Known extends object>(
       return rule(facts);
     } catch (error) {
       if (error instanceof NotApplicable) return [];
-      if (!(error instanceof Unanswered))
-        return [{ severity: 'unknown', evidence: `a test failed: ${messageOf(error)}` }];
+      if (!(error instanceof Unanswered)) return [unknown(`a test failed: ${messageOf(error)}`)];
       answers.set(error.question, await questions[error.question as keyof Known]());
     }
   }

@@ -1,4 +1,4 @@
-import { type Finding, mergeFindings, partsOf, sampleOf, severities, shownItems } from '../findings/finding';
+import { type Finding, mergeFindings, sampleOf, severities, shownItems } from '../findings/finding';
 import { joinedSteps, remedyText } from '../findings/remedy';
 import {
   anyText,
@@ -37,6 +37,7 @@ export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
 
 const findingShape: Shape<Finding> = fields<Finding>({
   id: optional(word),
+  sameAs: optional(word),
   severity: oneOf(severities),
   evidence: anyText,
   summary: optional(anyText),
@@ -89,9 +90,8 @@ export function publishVerdict(verdict: Verdict, deadline: Deadline): Promise<vo
 /** Every release can read a remedy that is one line; the steps travel in the parts. Long lists are cut, to fit into a node attribute. */
 function toSend(reason: Finding): Finding {
   const short = (one: Finding) => ({ ...one, ...(one.items && { items: sampleOf(one.items, shownItems - 1) }) });
-  const { items, summary, ...rest } = reason;
-  const heading = reason.parts && summary ? { summary } : {};
-  return { ...rest, ...heading, remedy: remedyText(reason.remedy ?? ''), parts: partsOf(reason).map(short) };
+  const { items, summary, remedy = '', ...rest } = reason;
+  return { ...rest, remedy: remedyText(remedy), parts: mergeFindings(reason).parts?.map(short) ?? [] };
 }
 
 /** Releases up to 0.5.0 send no parts, and a remedy in pieces of sentences. */

@@ -1,4 +1,5 @@
 import { ageText, type Finding, listText, problem, warning } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { isSamePort, portText } from '../host/network/sockets';
 import { valueIfKnown, valueOrSkip } from '../inspection/fact';
 import { accountDifferences, interfaceDifferences } from '../inspection/facts/node-differences';
@@ -22,7 +23,7 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   'standby-web-server': (facts) => {
     const found = valueOrSkip(facts.webServerError);
     if (!found) return valueOrSkip(facts.webFaults);
-    const advice = `correct it until ${found.command} succeeds`;
+    const advice = remedy`correct it until this succeeds: ${{ command: found.command }}`;
     return [problem(`the web server rejects its configuration: ${found.error}`, advice)];
   },
   'standby-gateway': (facts) => valueOrSkip(facts.gatewayFaults),
@@ -76,7 +77,12 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
   'standby-clock': ({ exchanged: { activeNode, clockAhead } }) => {
     if (Math.abs(clockAhead) <= clockToleranceSeconds) return [];
     const how = `${Math.round(Math.abs(clockAhead))} s ${clockAhead > 0 ? 'ahead of' : 'behind'}`;
-    return [warning(`the clock is at least ${how} that of ${activeNode}`, 'correct both clocks (chronyc makestep)')];
+    return [
+      warning(
+        `the clock is at least ${how} that of ${activeNode}`,
+        remedy`correct both clocks: ${{ command: 'chronyc makestep' }}`,
+      ),
+    ];
   },
   'nodes-reporting': ({ exchanged: { activeNode, unansweredSeconds = 0 } }) => {
     if (unansweredSeconds < staleSeconds) return [];
@@ -109,7 +115,7 @@ function unitFindings(facts: ReadinessFacts): Finding[] {
     .map(({ name }) =>
       problem(
         `the unit ${name} is masked, missing or invalid`,
-        `unmask it, or install its package; systemctl status ${name} says which`,
+        remedy`unmask it, or install its package; this says which: ${{ command: `systemctl status ${name}` }}`,
       ),
     );
 }

@@ -1,14 +1,9 @@
-import { type Finding, isProblem } from '../findings/finding';
-import { findingMessage } from '../findings/render';
+import { type Finding, findingText, isProblem, type Message } from '../findings/finding';
 
 /** The set-up cannot begin: nothing was changed. Each problem says what is wrong and what to do. */
 export class Refusal extends Error {
-  readonly problems: readonly string[];
-
-  constructor(reasons: readonly (Finding | string)[]) {
-    const problems = reasons.map((reason) => (typeof reason === 'string' ? reason : findingMessage(reason)));
-    super(problems.join('; '));
-    this.problems = problems;
+  constructor(readonly problems: readonly Message[]) {
+    super(problems.map(findingText).join('; '));
     this.name = 'Refusal';
   }
 }

@@ -1,3 +1,5 @@
+import type { Message } from '../findings/finding';
+
 /** The result of a step, as shown to the user. */
 export type StepResult = 'passed' | 'already' | 'unneeded' | 'stopped' | 'failed';
 
@@ -9,5 +11,5 @@ export interface Reporter {
   progress(text: string): void;
   /** Prints a line that stays on the screen. */
   say(text: string): void;
-  warn(text: string): void;
+  warn(message: Message): void;
 }

@@ -1,3 +1,4 @@
+import { errorOf, type Message, reworded } from '../findings/finding';
 import { waitingFor } from '../host/waiting';
 import type { Journal } from '../journal/journal';
 import { messageOf } from '../ocf/failure';
@@ -68,7 +69,7 @@ export function hasWork(checked: readonly CheckedStep<unknown>[]): boolean {
   return checked.some(({ finding }) => finding.state === 'todo');
 }
 
-export function plannedWarnings(checked: readonly CheckedStep<unknown>[]): string[] {
+export function plannedWarnings(checked: readonly CheckedStep<unknown>[]): Message[] {
   return checked.flatMap(({ finding }) => finding.warnings ?? []);
 }
 
@@ -123,7 +124,7 @@ export async function performSteps<
     if (!mayUndo) return new Error(`${failure}; fix that and run the same command again`);
     await hold.pause();
     const obstacle = await rollbackProblem(journal);
-    if (obstacle !== undefined) return new Error(`${failure}; not rolled back: ${obstacle}`);
+    if (obstacle !== undefined) return errorOf(reworded(obstacle, (text) => `${failure}; not rolled back: ${text}`));
     // An interrupted step without an undo of its own is resumed by the next run.
     const undone = stop.aborted ? [step].filter(({ undo }) => undo) : steps;
     const leftovers = await undoSteps(undone, journal, reporter);

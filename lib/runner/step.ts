@@ -1,5 +1,6 @@
 import type { SiteUnit } from '../cluster/configuration/followers';
 import type { PeerMount } from '../cluster/state/storage';
+import type { Message } from '../findings/finding';
 import type { Accounts } from '../host/accounts';
 import type { HeldAddress } from '../host/network/addresses';
 import type { VirtualAddress } from '../host/network/virtual-address';
@@ -22,7 +23,7 @@ import type { Reporter } from './reporter';
 /** The result of a step's check. */
 export type StepPlan = StepState & {
   /** What the administrator should know beforehand. A run that can foresee a warning must have it here. */
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Message[];
 };
 
 type StepState =
@@ -32,15 +33,15 @@ type StepState =
   | { readonly state: 'todo'; readonly plan: readonly string[] }
   /** This node, or this stage, does not need the step. Only the JSON output shows it. */
   | { readonly state: 'unneeded'; readonly why: string }
-  /** It cannot be done: what is wrong, and what to do about it, one sentence each. */
-  | { readonly state: 'impossible'; readonly problems: readonly string[] };
+  /** It cannot be done: what is wrong, and what to do about it. */
+  | { readonly state: 'impossible'; readonly problems: readonly Message[] };
 
 /** Constructors for each state. */
 export const StepPlan = {
   done: (found: string): StepPlan => ({ state: 'done', found }),
   todo: (...plan: string[]): StepPlan => ({ state: 'todo', plan }),
   unneeded: (why: string): StepPlan => ({ state: 'unneeded', why }),
-  impossible: (...problems: string[]): StepPlan => ({ state: 'impossible', problems }),
+  impossible: (...problems: Message[]): StepPlan => ({ state: 'impossible', problems }),
 };
 
 /** Returns the explanation of a step that is done or unneeded, and otherwise an empty string. */
@@ -106,7 +107,7 @@ export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
   /** The registration would add xcat-network, the arbiter or a further address. */
   readonly addsLaterResources: boolean;
   /** Warnings from the preflight checks. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
   /** The virtual address, with its interface and prefix on this node. */
   readonly address: HeldAddress;
   /** The address and name before a change that this run makes, or that another node has made since this node's last set-up. */

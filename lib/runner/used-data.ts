@@ -1,7 +1,9 @@
 import { groupId } from '../cluster/configuration/model';
 import { bannedNodes, registeredParameters } from '../cluster/state/group';
 import { isAnyRegistered, type Retired } from '../cluster/state/retired';
-import { remedyText } from '../findings/remedy';
+import { type Finding, type Message, problem } from '../findings/finding';
+import { type Remedy, remedy, undoRun } from '../findings/remedy';
+import { shellWord } from '../host/programs/shell-word';
 import { bootId } from '../host/run-state';
 import type { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
@@ -53,7 +55,7 @@ export async function isHandedOver({ mode, node }: Journal): Promise<boolean> {
 }
 
 /** Why the run must not be rolled back, and what to do instead; undefined where it may be. */
-export async function rollbackProblem(journal: Journal): Promise<string | undefined> {
+export async function rollbackProblem(journal: Journal): Promise<Message | undefined> {
   const { directory, restore, retire } = journal.options;
   if (retire) return retirementProblem(journal, retire);
   // The owner record does not tell yet: the cluster may be starting the group at this moment.
@@ -66,8 +68,9 @@ export async function rollbackProblem(journal: Journal): Promise<string | undefi
     if (!journal.isDataUsed && !(await isRegistered())) return undefined;
     return `a rollback could delete data that is in use, and ${directory} cannot be examined: ${messageOf(error)}`;
   }
-  const again = restore ? `xcatha-setup restore ${restore.path}` : 'xcatha-setup';
-  return `${usedText(directory)}, which a rollback would remove: run ${again} to finish; or ${setAsideText(directory)}`;
+  const again = restore ? `xcatha-setup restore ${shellWord(restore.path)}` : 'xcatha-setup';
+  const advice = remedy`to finish, run ${{ command: again }}; or ${setAside(directory)}`;
+  return problem(`${usedText(directory)}, which a rollback would remove`, advice);
 }
 
 /** What has left the cluster may have been used on a host since. */
@@ -81,14 +84,15 @@ async function retirementProblem(journal: Journal, retired: Retired): Promise<st
 }
 
 /** Why a restore must not load its tables now. */
-export function overwriteProblem(directory: string): string {
-  return `${usedText(directory)}, and the rest of the restore would overwrite its tables: ${setAsideText(directory)}, and restore again`;
+export function overwriteProblem(directory: string): Finding {
+  const advice = [setAside(directory), 'then restore again'];
+  return problem(`${usedText(directory)}, and the rest of the restore would overwrite its tables`, advice);
 }
 
 function usedText(directory: string): string {
   return `a management node may have written to the data set on ${directory}`;
 }
 
-function setAsideText(directory: string): string {
-  return `stop the management node (${remedyText({ stop: groupId })}), move everything out of ${directory}, .xcatha too, then run xcatha-setup rollback`;
+function setAside(directory: string): Remedy {
+  return remedy`stop the management node: ${{ stop: groupId }}; move everything out of ${directory}, .xcatha too, then run ${undoRun}`;
 }

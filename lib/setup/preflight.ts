@@ -9,8 +9,7 @@ import { examineExtraVips } from '../features/extra-vips/preflight';
 import type { ProvidedStorage } from '../features/feature';
 import { storageFeature } from '../features/features';
 import { resolveExtras } from '../features/shares/preflight';
-import { type Finding, isProblem } from '../findings/finding';
-import { findingMessage } from '../findings/render';
+import { type Finding, isProblem, type Message, messageFor } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
 import type { HeldAddress } from '../host/network/addresses';
 import { addressPlacement } from '../host/network/claim';
@@ -63,7 +62,7 @@ import { startupFinding } from '../inspection/rules/takeover-obstacles';
 import { bootAddressFinding } from '../inspection/rules/vip';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
-import { messageOf } from '../ocf/failure';
+
 import type { Log } from '../ocf/log';
 import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../options';
 import { findResource } from '../pacemaker/cib';
@@ -89,13 +88,13 @@ type Site = ReturnType<typeof setupQuestions>;
 
 /** Collects problems, so that one refusal names as many as possible. */
 class Problems {
-  readonly found: (Finding | string)[] = [];
+  readonly found: Message[] = [];
 
   get any(): boolean {
     return this.found.length > 0;
   }
 
-  add(...problems: readonly (Finding | string | undefined)[]): void {
+  add(...problems: readonly (Message | undefined)[]): void {
     this.found.push(...problems.filter((one) => one !== undefined));
   }
 
@@ -104,7 +103,7 @@ class Problems {
     try {
       return await check();
     } catch (error) {
-      this.add(...(error instanceof Refusal ? error.problems : [messageOf(error)]));
+      this.add(...(error instanceof Refusal ? error.problems : [messageFor(error)]));
       return undefined;
     }
   }
@@ -283,7 +282,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
     set: manifest?.set ?? journal.set,
     hold: new OwnerLease(directory, node, log),
     warnings: [
-      ...findings.flatMap((one) => (one?.remedy ? [findingMessage(one)] : [])),
+      ...findings.flatMap((one) => (one?.remedy ? [one] : [])),
       ...(await firewallWarnings(site, deadline)),
       ...host.fencingWarnings,
       ...extras.warnings,

@@ -4,6 +4,8 @@ import { registeredParameters } from '../cluster/state/group';
 import { outdatedPaths, retireCommand } from '../cluster/state/retired';
 import { mountedElsewhere } from '../cluster/state/storage';
 import { recordedExtraVips } from '../features/extra-vips/preflight';
+import { problem } from '../findings/finding';
+import { remedy, undoRun } from '../findings/remedy';
 import { isBelow, outermostPaths, trimSlash } from '../host/files/paths';
 import { requiredValue } from '../inspection/fact';
 import { requiredCluster } from '../inspection/facts/cluster';
@@ -41,7 +43,7 @@ export function prepareRemoval(log: Log, withoutStorage = false): Promise<Remova
   return contextOf(log, withoutStorage).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     const isOfStorage = /^(storage-|bad-manifest$)/.test(error.id);
-    throw new Refusal([isOfStorage ? `${error.message}; ${lostStorageAdvice}` : error.message]);
+    throw new Refusal([isOfStorage ? problem(error.message, lostStorageAdvice) : error.message]);
   });
 }
 
@@ -70,7 +72,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const set = requiredValue(await site.ownSet());
   // This applies even if the node has not joined yet: the run has already changed its names, links and services.
   if (journal?.unfinished) {
-    throw new Refusal(['a run of the set-up was interrupted: roll it back first with xcatha-setup rollback']);
+    throw new Refusal([problem('a run of the set-up was interrupted', remedy`roll it back first with ${undoRun}`)]);
   }
   if (set === undefined) return undefined;
   if (!journal)
@@ -82,8 +84,8 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const common = { node, others, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
   const main = { ip, hostname };
   if (withoutStorage) {
-    const problem = abandonProblem(situation.activeNode);
-    if (problem) throw new Refusal([problem]);
+    const obstacle = abandonProblem(situation.activeNode);
+    if (obstacle) throw new Refusal([obstacle]);
     const configured = (await site.settings())?.attachments ?? [];
     const attachments = [...configured, ...currentAttachments()].map(({ path }) => path);
     return {
@@ -119,15 +121,15 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
     lastOwner,
     peerMount,
   };
-  const problem = removalProblem(place);
-  if (problem !== undefined) throw new Refusal([problem]);
+  const obstacle = removalProblem(place);
+  if (obstacle !== undefined) throw new Refusal([obstacle]);
   const replacedBy = isReplaced(place) ? manifest?.set : undefined;
   const own = replacedBy === undefined ? manifest : undefined;
   const holder = active ?? lastOwner ?? node;
   const shares = outdatedPaths(cib)[node];
   if (own && shares)
     throw new Refusal([
-      `${node} still has its old content of ${shares.join(', ')}: first run ${retireCommand({ shares })}`,
+      problem(`${node} still has its old content of ${shares.join(', ')}`, { command: retireCommand({ shares }) }),
     ]);
   if (holder === node && records.some((record) => record.node === node && record.former))
     throw new Refusal([`the virtual address has changed since ${node} was set up: first run xcatha-setup here`]);

@@ -1,7 +1,10 @@
 import { notInTablesWarning } from '../features/extra-vips/steps';
+import { type Message, warning } from '../findings/finding';
+import { remedy, undoRun } from '../findings/remedy';
 import { withLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
+import { shellWord } from '../host/programs/shell-word';
 import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
 import { waitingFor } from '../host/waiting';
 import { Journal, lockFile } from '../journal/journal';
@@ -23,7 +26,7 @@ import { retirementPlan } from './retire/plan';
 /** Returns the steps of a run with these options, and the warnings that precede the set-up's own. A restore has other ones. */
 export type PlanOf = (options: SetupOptions) => {
   readonly steps: readonly Step[];
-  warnings?(context: SetupContext): string[];
+  warnings?(context: SetupContext): Message[];
 };
 
 /** A set-up that has passed its checks and has changed nothing yet. */
@@ -31,9 +34,9 @@ export interface PreparedSetup {
   readonly context: SetupContext;
   readonly checked: readonly CheckedStep<Step>[];
   /** Things that the administrator should know, but may have intended. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
   /** Further differences from the other host, which need no action. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Message[];
 }
 
 /**
@@ -80,15 +83,15 @@ export async function installMissingXcat(
 export async function prepare(options: SetupOptions, planOf: PlanOf, log: Log): Promise<PreparedSetup | Preliminary> {
   const earlier = journalHere(planOf);
   if (earlier?.unfinished && earlier.options.retire) {
-    const advice = 'run xcatha-setup retire to continue it, or undo it first with xcatha-setup rollback';
-    throw new Refusal([`a retirement was interrupted: ${advice}`]);
+    const advice = remedy`continue it: ${{ command: 'xcatha-setup retire' }}; or undo it first: ${undoRun}`;
+    throw new Refusal([warning('a retirement was interrupted', advice)]);
   }
   if (earlier?.unfinished && optionsKey(earlier.options) !== optionsKey(options)) {
     const { restore } = earlier.options;
-    const again = restore ? `restore ${restore.path}` : 'without options';
-    const advice = `run xcatha-setup ${again} to continue it, or undo it first with xcatha-setup rollback`;
+    const again = restore ? ` restore ${shellWord(restore.path)}` : '';
+    const advice = remedy`continue it: ${{ command: `xcatha-setup${again}` }}; or undo it first: ${undoRun}`;
     throw new Refusal([
-      `an earlier run with other options (${optionsKey(earlier.options)}) was interrupted: ${advice}`,
+      warning(`an earlier run with other options (${optionsKey(earlier.options)}) was interrupted`, advice),
     ]);
   }
   const context = await preflight(options, earlier, log);
@@ -146,10 +149,10 @@ function hasFormerSteps({ entries, mode }: Journal, steps: readonly Pick<Step, '
   });
 }
 
-function warningsOf(context: SetupContext): string[] {
+function warningsOf(context: SetupContext): Message[] {
   const { ownFileSystem, fileSystem, directory, database, options, address, hostname } = context;
   const { origin, unusedNodes } = context;
-  const warnings: string[] = [];
+  const warnings: Message[] = [];
   if (takesEmptyXcat(context)) {
     const advice = 'if your nodes are defined on another host, run xcatha-setup there first';
     warnings.push(`xCAT on ${context.node} has no nodes defined, and its data will become the shared data: ${advice}`);

@@ -1,5 +1,5 @@
 import { provisionFor } from '../database/provisions';
-import { type Finding, isProblem } from '../findings/finding';
+import { isProblem, type Message } from '../findings/finding';
 import { databaseTool, driverTool, moduleFacts, requiredTools, rsync, tar, toolFacts } from '../inspection/facts/tools';
 import { toolFinding } from '../inspection/rules/host';
 import type { Deadline } from '../ocf/deadline';
@@ -14,7 +14,7 @@ export async function softwareProblems(
   { database, ip, restore }: SetupOptions,
   cfgloc: DatabaseLocation | undefined,
   deadline: Deadline,
-): Promise<(Finding | string)[]> {
+): Promise<Message[]> {
   const tools = [...requiredTools, rsync, ...(restore?.backup ? [tar] : [])];
   const installed = toolFacts();
   if (database !== 'sqlite') {

@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Finding, problem } from '../findings/finding';
+import { remedy } from '../findings/remedy';
 import { isInstalled, runOk } from '../host/programs/run';
 import { installedUnit } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
@@ -16,12 +18,12 @@ export function notInstalledReason(): string | undefined {
   return installedUnit([xcatdUnit]) ? undefined : `xCAT's server is not installed (no ${xcatdUnit} unit)`;
 }
 
-/** Returns a message with advice if xCAT is not installed or not configured on this node; otherwise an empty list. */
-export function xcatInstallationProblems(sharedDirectory: string): string[] {
+/** Whether xCAT is not installed, or not configured, on this node. */
+export function xcatInstallationProblems(sharedDirectory: string): Finding[] {
   const missing = notInstalledReason();
   if (missing !== undefined) {
-    const advice = `install it first (${installCommand().join(' ')}, or let xcatha-setup --xcat-install auto do it)`;
-    return [`${missing}: ${advice}`];
+    const advice = remedy`install it first: ${{ command: `${installCommand().join(' ')}` }}; or let the set-up do it, with --xcat-install auto`;
+    return [problem(missing, advice)];
   }
   const isAttached = notAttached(attachmentsOf(sharedDirectory, [configurationDirectory])).length === 0;
   // Do not look into an attached directory: the manifest lists its contents, and the storage may be dead.
@@ -29,8 +31,8 @@ export function xcatInstallationProblems(sharedDirectory: string): string[] {
   // An attach was killed after it had moved the directory aside and before it created the link.
   if (!existsSync(configurationDirectory) && hasTables(asidePath(configurationDirectory))) return [];
   // xcatconfig -i would reset the site table of a configured xCAT.
-  const configure = `[ -e ${configurationDirectory}/site.sqlite ] || [ -e ${configurationDirectory}/cfgloc ] || xcatconfig -i`;
-  return [`xCAT is installed but not configured (no tables in ${configurationDirectory}): first run:\n  ${configure}`];
+  const command = `[ -e ${configurationDirectory}/site.sqlite ] || [ -e ${configurationDirectory}/cfgloc ] || xcatconfig -i`;
+  return [problem(`xCAT is installed but not configured (no tables in ${configurationDirectory})`, { command })];
 }
 
 /** Whether a directory holds a configured xCAT: SQLite tables, or a cfgloc that names a database server. */

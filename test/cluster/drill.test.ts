@@ -71,7 +71,7 @@ test('a passive node that is not ready is refused, mailed and shown in the metri
   await home.run(['sh', '-c', `pcs alert remove xcat-alert && ${commandsOfGuide(/^(pcs alert|cibadmin)/)}`]);
   const since = (await site.lastMove(home)).at;
   await passive.run(['mv', '/opt/xcat', '/opt/xcat.away']);
-  t.match(await drill(home), { code: 2, stdout: '', stderr: /nothing was moved \[standby-not-ready\]\n$/ });
+  t.match(await drill(home), { code: 2, stdout: '', stderr: /nothing was moved: .*\[standby-not-ready\]\n$/s });
   t.equal((await site.lastMove(home)).at, since);
   const isMailed = async () => (await mails(home)).includes(`${passive.name} is not ready to take over: `);
   await waitUntil(isMailed, patienceMs, 'the mail is sent');

@@ -105,7 +105,7 @@ test('a second move is refused while the first is in progress', async (t) => {
   for (const action of ['-a', '-d']) {
     const second = await failover(home, action);
     const why = new RegExp(
-      `^xcatha-failover: another move of g-xcat to ${site.other(home).name} .*\\[move-under-way\\]\n$`,
+      `^xcatha-failover: another move of g-xcat to ${site.other(home).name} [^]*\\[move-under-way\\]\n$`,
     );
     t.match(second, { code: 2, stdout: '', stderr: why }, action);
   }
@@ -122,7 +122,7 @@ test("an administrator's move constraint is not removed", async (t) => {
   const refused = await failover(active, '-d');
   t.match(refused, {
     code: 2,
-    stderr: /another move of g-xcat away from .* crm resource clear g-xcat.*\[move-under-way\]\n$/,
+    stderr: /another move of g-xcat away from .*\n +crm resource clear g-xcat\n.*\[move-under-way\]\n$/,
   });
   t.equal((await moveConstraints()).length, 1, 'the ban is kept');
   await active.run(['crm_resource', '--clear', ...ban]);
@@ -154,10 +154,10 @@ test('Ctrl-C clears the constraint', async (t) => {
 test('an impossible move is refused with one line, and nothing changes', async (t) => {
   await isRefused(t, ['-d', '-v', '10.88.0.9'], /10\.88\.0\.9 was given.*\[bad-option\]/);
   await active.run(['crm_standby', '--node', site.other(active).name, '--update', 'on']);
-  await isRefused(t, ['-d'], /is in standby: .* \[no-other-node\]/);
+  await isRefused(t, ['-d'], /is in standby: .*\[no-other-node\]/s);
   await active.run(['crm_standby', '--node', site.other(active).name, '--update', 'off']);
   await active.run(['crm_attribute', '--name', 'maintenance-mode', '--update', 'true']);
-  await isRefused(t, ['-d'], /maintenance mode.*\[group-unmanaged\]/);
+  await isRefused(t, ['-d'], /maintenance mode.*\[group-unmanaged\]/s);
   await active.run(['crm_attribute', '--name', 'maintenance-mode', '--delete']);
 });
 
@@ -190,7 +190,7 @@ test('without Pacemaker the agents are started in order and stopped in reverse',
   // Without monitors, the owner's heartbeat does not advance.
   for (const words of [[], ['--owner-is-off', 'mn3']]) {
     const held = await failover(second, '-a', ...words);
-    t.match(held, { code: 2, stderr: /is owned by mn1.* --owner-is-off mn1 here \[owner-held\]\n$/ });
+    t.match(held, { code: 2, stderr: /is owned by mn1.* --owner-is-off mn1 here\n.*\[owner-held\]\n$/s });
   }
   const refused = await failover(second, '-a', '--owner-is-off', 'mn1');
   t.match(
@@ -229,7 +229,12 @@ async function moveConstraints(): Promise<string[]> {
 async function isRefused(t: Test, args: readonly string[], why: RegExp): Promise<void> {
   const result = await failover(active, ...args);
   t.equal(result.code, 2, args.join(' '));
-  t.equal(result.stderr.trim().split('\n').length, 1, 'one line');
+  // A command of the advice has an indented line of its own, and the id then follows in the last line.
+  t.equal(
+    result.stderr.match(/^xcatha-failover: (?!docs\/exit-reasons)|^(?!xcatha-failover)\S/gm)?.length,
+    1,
+    'one reason',
+  );
   t.match(result.stderr, why);
   t.equal((await site.waitActive()).name, active.name, 'nothing has moved');
   t.same(await moveConstraints(), []);

@@ -44,7 +44,7 @@ async function replaceDisk(t: Test, site: Site): Promise<void> {
   t.match(found.stdout, /problem +data-attached[^\n]*\n[^\n]*still lead to the shared directory: \/install/);
   await t.rejects(
     setUp(site, mn2, ...nodes),
-    /\/install still lead to \/shared\/xcat, left by a crash: first run systemctl restart xcatha-tidy/,
+    /\/install still lead to \/shared\/xcat, left by a crash: first run:\n +systemctl restart xcatha-tidy/,
   );
   await mn2.run(['systemctl', 'restart', 'xcatha-tidy']);
   await setUp(site, mn2, ...nodes);

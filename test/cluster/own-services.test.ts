@@ -125,7 +125,7 @@ test('the second node needs the same uid, and no options', async (t) => {
   await mustSetUp(mn1, ...own);
   t.match(await setUp(mn2), {
     code: 2,
-    stderr: /\/var\/spool\/jobd: user 450.*\n +on mn2:\n.* then usermod -u 450 jobd/,
+    stderr: /\/var\/spool\/jobd: user 450.*: on mn2:\n.* then usermod -u 450 jobd/,
   });
   await mn2.run(['usermod', '-u', '450', 'jobd']);
   await mustSetUp(mn2);

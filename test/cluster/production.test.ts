@@ -86,7 +86,7 @@ test('with --device, the set-up is refused until the device is mounted', async (
   const refused = await node.exec(site.setupCommand);
   t.match(refused, {
     code: 2,
-    stderr: /nothing is mounted at \/srv\/xcat:\n.*\n.* mount -t ext4 -o loop \/shared\/disk/,
+    stderr: /nothing is mounted at \/srv\/xcat: .*\n.* mount -t ext4 -o loop \/shared\/disk/,
   });
   await node.run(['mount', ...mount, site.directory]);
 });
@@ -106,7 +106,7 @@ test('a set-up that is killed during the copy resumes and makes an exact copy', 
   const done = await node.run([...site.setupCommand, '--checksum'], limit);
   t.match(
     done,
-    / are off until mn2 .*\n *before that, umount \/srv\/xcat here, and run there:\n.* then mount -t ext4 /,
+    / are off until mn2 .*before that, run here:\n +umount \/srv\/xcat\n +and there:\n.* then mount -t ext4 /,
   );
   await node.run(['crm_resource', '--wait', '--timeout=60s'], limit);
   t.match(await node.exec(['xcatha-setup', 'status']), {

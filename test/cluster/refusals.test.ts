@@ -163,7 +163,12 @@ test('after a power cut, xCAT starts at boot and the set-up refuses to resume wi
   await node.boot();
   await site.lab.cluster.waitQuorate();
   t.equal(await site.xcat(node, 'tabdump', 'site'), before, 'the site table is unchanged');
-  await isRefused(t, site.setupCommand, /xCAT has been started on mn1 since its data was copied: .*rollback/, 2);
+  await isRefused(
+    t,
+    site.setupCommand,
+    /xCAT has been started on mn1 since its data was copied: run:\n +xcatha-setup rollback\n/,
+    2,
+  );
   await node.run(['xcatha-setup', 'rollback']);
   t.equal((await node.exec(['test', '-e', `${site.directory}/etc/xcat`])).code, 1, 'the copy is put aside');
   t.match(await site.xcat(node, 'lsxcatd', '-d'), /dbengine=SQLite/);
@@ -200,7 +205,12 @@ test('a set-up on the host without data warns, and the host with the data refuse
     stdout: /mn1 cannot take over until it has been set up/,
     stderr: /has no nodes defined/,
   });
-  await isRefused(t, site.setupCommand, /knows 1 node, .* mn2, none: .*remove on mn2\), .*--give-up-own-data/, 2);
+  await isRefused(
+    t,
+    site.setupCommand,
+    /knows 1 node, .* mn2, none: .* on mn2:\n +xcatha-setup remove\n.*--give-up-own-data/,
+    2,
+  );
   const joining = await node.exec([...site.setupCommand, '--give-up-own-data', '--dry-run']);
   t.equal(joining.code, 0, '--give-up-own-data allows the join');
   await wrong.run(['xcatha-setup', 'remove'], { timeoutMs: 180_000 });
@@ -214,7 +224,7 @@ test('the set-up is refused if another resource already runs xcatd', async (t) =
   await isRefused(
     t,
     site.setupCommand,
-    /the cluster runs xcatd@old already, as its resource old-mn, .*crm resource stop/,
+    /the cluster runs xcatd@old already, as its resource old-mn, .*\n +crm resource stop/,
   );
   await node.run(['cibadmin', '--delete', '--scope', 'resources', '--xml-text', other]);
 });
@@ -322,13 +332,13 @@ async function isRefused(t: Test, command: readonly string[], why: RegExp, code?
   t.equal(await wholeSnapshot(node), before, 'the node is as it was');
 }
 
-/** Asserts that the command exits with this code (by default, any but 0) and gives a one-line reason. */
+/** Asserts that the command exits with this code (by default, any but 0) and gives one reason. */
 async function assertFailsWithReason(t: Test, command: readonly string[], why: RegExp, code?: number): Promise<void> {
   const result = await node.exec(command, { timeoutMs: 120_000 });
   if (code === undefined) t.not(result.code, 0, 'it is refused');
   else t.equal(result.code, code, 'the exit code');
-  const words = result.stderr.trim().split('\n');
-  t.equal(words.length, 1, `one line: ${result.stderr.trim()}`);
-  t.match(words[0], why, 'it says what is wrong');
+  // A command of the advice has an indented line of its own.
+  t.equal(result.stderr.match(/^\S/gm)?.length, 1, `one reason: ${result.stderr.trim()}`);
+  t.match(result.stderr, why, 'it says what is wrong');
   t.notMatch(result.stdout + result.stderr, /\n\s+at .*:\d+/, 'no stack trace');
 }

@@ -109,7 +109,7 @@ test('a removal that is killed during the copy resumes and copies all data back'
   t.equal(refused.code, 2, 'no set-up in between');
   t.match(
     refused.stderr,
-    /^xcatha-setup: a removal on this node was interrupted: run xcatha-setup remove again first \(/,
+    /^xcatha-setup: a removal on this node was interrupted: .* then finish the removal:\n +xcatha-setup remove\n/,
   );
   t.match((await mn2.exec(['xcatha-setup', 'check'])).stdout, /a removal on this node was interrupted/);
   // Simulates that the group has run again from a restored CIB, which makes the local copy stale.

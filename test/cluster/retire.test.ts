@@ -135,7 +135,7 @@ test('invalid retire requests are refused, and nothing changes', async (t) => {
 test('a run that is killed before it has changed the cluster is rolled back', async (t) => {
   const found = await secondNetworkSnapshot();
   await killAtEndOf(t, 'retire-last-copy');
-  t.match(await active.exec(['xcatha-setup'], limit), { code: 2, stderr: /run xcatha-setup retire to continue/ });
+  t.match(await active.exec(['xcatha-setup'], limit), { code: 2, stderr: /continue it:\n +xcatha-setup retire\n/ });
   await active.run(['xcatha-setup', 'rollback'], limit);
   await waitIdle(site);
   t.equal(await secondNetworkSnapshot(), found);
@@ -193,7 +193,7 @@ test('a path can be shared again; a backup, a move and a removal ignore retired 
   await waitIdle(site);
   t.match(await passive.exec(['xcatha-setup', 'remove'], limit), {
     code: 2,
-    stderr: /first run .* --share \/etc\/jobd.key/,
+    stderr: /old content .*\n +xcatha-setup retire.* --share \/etc\/jobd.key/,
   });
   await passive.run(retire, limit);
   for (const node of [passive, active]) await node.run(['xcatha-setup', 'remove'], limit);

@@ -2,6 +2,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, test } from 'tap';
 import { clusterSituation } from '../../lib/cluster/state/situation';
 import { findingText } from '../../lib/findings/finding';
+import { remedyText } from '../../lib/findings/remedy';
 import { runStateDirectory } from '../../lib/host/run-state';
 import { forecastLoss, forecastMove, type Move } from '../../lib/inspection/facts/forecast';
 import { takeoverObstacles } from '../../lib/inspection/rules/takeover-obstacles';
@@ -53,7 +54,11 @@ async function obstacles(text: string, node = 'mn2', move?: Move) {
 }
 
 async function verdict(...given: Parameters<typeof obstacles>): Promise<string> {
-  return (await obstacles(...given)).map((one) => findingText(one, 'pcs')).join('\n') || 'ready';
+  return (
+    (await obstacles(...given))
+      .map((one) => findingText({ ...one, remedy: remedyText(one.remedy ?? '', 'pcs') }))
+      .join('\n') || 'ready'
+  );
 }
 
 const ban = (resource: string) => location('ban', resource, '-INFINITY');

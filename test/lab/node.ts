@@ -7,6 +7,7 @@ import { run as runOnHost } from './host';
 import type { Cable } from './network';
 import { paced } from './pace';
 import { waitUntil } from './processes';
+import { unwrap } from './unwrap';
 
 const cables = ['lan', 'cluster', 'second'] as const;
 
@@ -20,7 +21,7 @@ export interface LabNode {
   /** What its console showed, on the host. */
   readonly consoleLog: string;
 
-  /** Runs a command in the node, as root, with a plain environment. Throws when the node has no power. */
+  /** Runs a command in the node, as root, with a plain environment. xcatha's messages are unwrapped. Throws when the node has no power. */
   exec(argv: readonly string[], options?: ExecOptions): Promise<ExecResult>;
   /** Like exec, but returns stdout, and throws the command's error unless it exits with 0. */
   run(argv: readonly string[], options?: ExecOptions): Promise<string>;
@@ -63,8 +64,9 @@ export function nodeOn(machine: Driver, { name, address }: { name: string; addre
   const isOut = (cable: Cable = 'lan') => existsSync(mark(cable));
   const { hasPower, setCable } = machine;
 
-  function exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
-    return machine.exec(argv, { ...options, timeoutMs: paced(options.timeoutMs ?? 120_000) });
+  async function exec(argv: readonly string[], options: ExecOptions = {}): Promise<ExecResult> {
+    const result = await machine.exec(argv, { ...options, timeoutMs: paced(options.timeoutMs ?? 120_000) });
+    return { ...result, stdout: unwrap(result.stdout), stderr: unwrap(result.stderr) };
   }
 
   async function run(argv: readonly string[], options?: ExecOptions): Promise<string> {

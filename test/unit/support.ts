@@ -42,9 +42,7 @@ export function printed<Args extends unknown[], Found extends Finding | Finding[
 ) {
   return (...args: Args) => {
     const found: Finding | Finding[] | undefined = rule(...args);
-    const text = Array.isArray(found)
-      ? found.map((one) => findingText(one, 'crm'))
-      : found && findingText(found, 'crm');
+    const text = Array.isArray(found) ? found.map((one) => findingText(one)) : found && findingText(found);
     return text as Found extends Finding[] ? string[] : string | undefined;
   };
 }

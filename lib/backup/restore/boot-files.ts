@@ -1,5 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Finding, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { archiveMs, unpack, unpackMatching, withScratchDirectory } from '../../host/files/archive';
 import { isBelow } from '../../host/files/paths';
 import { readSmallFile } from '../../host/files/text-file';
@@ -51,8 +53,8 @@ export async function renewBootFiles(
     await remove(await filesMatching([installState, '/autoinst/'], places));
   }
   if (backup?.files.includes('boot.tar')) await unpack(join(path, 'boot.tar'), directory, 'numbers', stop, kept);
-  const warning = await reinstallWarning(tftpCopy);
-  if (warning) warn(warning);
+  const reinstall = await reinstallWarning(tftpCopy);
+  if (reinstall) warn(reinstall);
 }
 
 /** The site's settings: those of a dump, or those that a backup has extracted into `directory`. */
@@ -62,7 +64,7 @@ async function siteIn(directory: string, { path, backup }: RestoreSource): Promi
 }
 
 /** Returns the warning that renewBootFiles will give, from the boot files in the backup or those that stay on the storage. @throws Error. */
-export function plannedReinstallWarning(restore: Restore, directory: string): Promise<string | undefined> {
+export function plannedReinstallWarning(restore: Restore, directory: string): Promise<Finding | undefined> {
   const { path, backup, kept } = restore;
   return withScratchDirectory(async (top) => {
     if (backup) await unpackMatching(join(path, 'xcat.tar'), top, [`${roleStateDirectory('/')}/site*`]);
@@ -90,11 +92,15 @@ function entriesExcept(directory: string, spared: readonly string[]): string[] {
 }
 
 /** Returns a warning if boot files tell nodes to install: those nodes have probably been installed since the backup. @throws Error. */
-export async function reinstallWarning(tftpDirectory: string): Promise<string | undefined> {
+export async function reinstallWarning(tftpDirectory: string): Promise<Finding | undefined> {
   if (!existsSync(tftpDirectory)) return undefined;
   const nodes = nodesOfBootFiles(await filesMatching([installState], [tftpDirectory]));
   if (nodes.length === 0) return undefined;
-  return `these nodes are set to install, which erases them at their next network boot: ${nodeRange(nodes)}; as soon as xCAT is up, run nodeset NODES boot for those that are installed by now`;
+  const advice = remedy`as soon as xCAT is up, run for those that are installed by now: ${{ command: 'nodeset NODES boot' }}`;
+  return warning(
+    `these nodes are set to install, which erases them at their next network boot: ${nodeRange(nodes)}`,
+    advice,
+  );
 }
 
 /** Runs a command on `paths` through xargs, because a site with petitboot has too many for one command line. */

@@ -4,7 +4,8 @@ import { groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { stoppedOnPurpose } from '../../cluster/state/group';
 import { clusterSituation } from '../../cluster/state/situation';
-import { remedyText } from '../../findings/remedy';
+import { errorOf, problem, warning } from '../../findings/finding';
+import { remedy, showFailures } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import { ownFileSystem, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
@@ -40,10 +41,10 @@ export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
     const isStopped = async () => (await clusterSituation()).resources.every(({ nodes }) => nodes.length === 0);
     await waitUntil(async () => stop.aborted || (await isStopped()), deadline, 1000);
     await clusterAtRest(deadline.remaining(), stop);
-    if (!(await isStopped())) throw new Error(`${groupId} has not stopped: see crm_mon -1rf`);
+    if (!(await isStopped())) throw errorOf(problem(`${groupId} has not stopped`, showFailures));
     if (ownFileSystem(readMounts(), directory) === undefined) return;
-    const advice = `run ${remedyText({ stop: groupId })}, and restore on the node that has it mounted then`;
-    throw new Error(`the cluster has unmounted ${directory} here meanwhile: ${advice}`);
+    const advice = remedy`run ${{ stop: groupId }}, and restore on the node that has it mounted then`;
+    throw errorOf(problem(`the cluster has unmounted ${directory} here meanwhile`, advice));
   },
 
   async undo({ memo: { wasStopped } }) {
@@ -66,8 +67,8 @@ export const startGroup: Step = {
       for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
       await writeStopped(groupId, false);
     } catch (error) {
-      const commands = [{ cleanup: groupId }, ' and ', { start: groupId }];
-      warn(`the data is restored, but ${groupId} is not started: ${messageOf(error)}; run ${remedyText(commands)}`);
+      const commands = [{ cleanup: groupId }, { start: groupId }];
+      warn(warning(`the data is restored, but ${groupId} is not started: ${messageOf(error)}`, commands));
     }
   },
 };

@@ -1,6 +1,8 @@
 import { rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
+import { type Message, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { killExtraction, unpack, withScratchDirectory } from '../../host/files/archive';
 import { namesIn } from '../../host/files/local-file';
 import { freeName, isThere } from '../../host/files/paths';
@@ -51,8 +53,8 @@ export const localFiles: Step<LocalMemo> = {
       `extract local.tar: ${shortList(backup?.siteFiles?.local ?? [])}`,
       `keep each file that it replaces in ${copiesPlace(context)}`,
     );
-    const warnings: string[] = [];
-    const io = { stop: new AbortController().signal, warn: (text: string) => void warnings.push(text) };
+    const warnings: Message[] = [];
+    const io = { stop: new AbortController().signal, warn: (text: Message) => void warnings.push(text) };
     await withScratchDirectory((top) => extractAndCompare(top, context, io)).catch((error: unknown) =>
       io.warn(`cannot tell yet which files local.tar replaces: ${messageOf(error)}`),
     );
@@ -133,9 +135,8 @@ async function disownUnknownUsers(top: string, context: SetupContext, warn: Step
   );
   for (const [user, home] of homes.filter(([name, place]) => !known.has(name) && isThere(top + place))) {
     await runOk('chown', ['--recursive', '--no-dereference', 'root:root', top + home]);
-    warn(
-      `${context.node} has no account ${user}, so root owns ${home}/.xcat: create the account, then run chown -R ${user}: ${home}`,
-    );
+    const advice = remedy`create the account, then run ${{ command: `chown -R ${user}: ${home}` }}`;
+    warn(warning(`${context.node} has no account ${user}, so root owns ${home}/.xcat`, advice));
   }
 }
 

@@ -1,4 +1,6 @@
 import { features } from '../../features/features';
+import { type Message, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import type { StepId } from '../../journal/journal';
 import { needsActivation } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
@@ -86,13 +88,13 @@ function withSavedKeys(step: Step): Step[] {
 }
 
 /** What a restore does not bring back, or brings back differently. */
-export function restoreWarnings(context: SetupContext): string[] {
+export function restoreWarnings(context: SetupContext): Message[] {
   const { node, database, versions } = context;
   const { backup } = restoreOf(context);
   const own = localPathsContext(context)
     .attachments.map(({ path }) => path)
     .filter((path) => !isServerPath(path, database));
-  const warnings = gapWarnings(restoreOf(context), own, node);
+  const warnings: Message[] = gapWarnings(restoreOf(context), own, node);
   if (!backup) {
     return [
       ...warnings,
@@ -103,7 +105,10 @@ export function restoreWarnings(context: SetupContext): string[] {
   const { xcatVersion, databaseVersion, distribution } = backup.versions;
   if (xcatVersion !== versions.xcatVersion)
     warnings.push(
-      `the backup is of xCAT ${xcatVersion}, ${node} has ${versions.xcatVersion}: afterwards, run xcatconfig -u`,
+      warning(
+        `the backup is of xCAT ${xcatVersion}, ${node} has ${versions.xcatVersion}`,
+        remedy`afterwards, run ${{ command: 'xcatconfig -u' }}`,
+      ),
     );
   if (database !== 'sqlite' && !isSameServer(context))
     warnings.push(

@@ -3,8 +3,8 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { serverDumps } from '../../database/server-dumps';
 import { installedAmong } from '../../features/units/preflight';
-import type { Finding } from '../../findings/finding';
-import { remedyText } from '../../findings/remedy';
+import { type Finding, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { isBelow, trimSlash } from '../../host/files/paths';
 import { type Fact, requiredValue } from '../../inspection/fact';
 import { type Cluster, requiredCluster } from '../../inspection/facts/cluster';
@@ -64,7 +64,9 @@ async function awaitFailure(options: SetupOptions): Promise<void> {
   if (manifest || ownFileSystem !== undefined) return;
   const isDown = async () => !attachedSet() && !runningProblem(await clusterNow());
   if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !attachedSet()) return;
-  throw new Refusal([`the lost data is still attached on this node: stop it first (${remedyText({ stop: groupId })})`]);
+  throw new Refusal([
+    warning('the lost data is still attached on this node', remedy`stop it first: ${{ stop: groupId }}`),
+  ]);
 }
 
 /** Returns the fallback options. A registered pair keeps its own; new hosts get those of the backup. */
@@ -115,8 +117,9 @@ async function examine(source: RestoreSource, options: SetupOptions): Promise<Re
   const cluster = requiredCluster(await site.cluster());
   const registered = registeredParameters(cluster.cib)?.[shareddata.name];
   const set = requiredValue(await site.ownSet()) ?? (registered && backup?.set);
+  const finish = remedy`finish it with ${{ command: 'xcatha-setup remove --without-storage' }}`;
   if (requiredValue(await site.removing()))
-    throw new Refusal(['a removal on this node was interrupted: finish it with xcatha-setup remove --without-storage']);
+    throw new Refusal([warning('a removal on this node was interrupted', finish)]);
   const storage = requiredValue(await site.storage());
   const leftovers = (await sharedServiceDirectories(directory, deadline)).map((path) => directory + path);
   const problem = restoreProblem({ options, cluster, storage, leftovers, hadDrbd: backup?.options.drbd !== undefined });

@@ -78,7 +78,7 @@ function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget)
     .flatMap((one) => one.nodes);
   if (node !== undefined) return problem(evidence, `${resource} has mounted the storage on ${node}: run this there`);
   const advice = readDrbdRecord(cib)
-    ? remedy`if both DRBD disks are lost, run xcatha-setup remove --without-storage on both nodes, then restore with --drbd and a blank disk; if a disk is up to date, keep DRBD: run ${{ start: resource }} and ${{ cleanup: resource }}, and restore on the node where it starts`
+    ? remedy`if both DRBD disks are lost, run on both nodes: ${{ command: 'xcatha-setup remove --without-storage' }}; then restore with --drbd and a blank disk; if a disk is up to date, keep DRBD: run ${{ start: resource }} ${{ cleanup: resource }}, and restore on the node where it starts`
     : remedy`give it a device with an empty file system, run ${{ cleanup: resource }}, and restore on the node where it starts`;
   return problem(`${evidence}, and ${resource} does not run`, advice);
 }

@@ -1,4 +1,4 @@
-import { remedyText } from '../../findings/remedy';
+import { failureOf } from '../../findings/finding';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemaker/access';
@@ -148,7 +148,7 @@ function configurationIn(cib: string): string {
 /** Refuses an opt-in cluster, in which new resources, including fencing devices, would start nowhere. @throws Failure `opt-in`. */
 export function requireSymmetry(cib: Cib): void {
   const found = optInCluster(cib);
-  if (found) throw new Failure('opt-in', `${found.evidence}: ${remedyText(found.remedy)}`);
+  if (found) throw failureOf('opt-in', found);
 }
 
 /**

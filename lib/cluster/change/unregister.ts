@@ -1,4 +1,5 @@
-import { remedyText } from '../../findings/remedy';
+import { type Finding, failureOf, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type ClusterAccess, queryCib } from '../../pacemaker/access';
@@ -93,21 +94,21 @@ export function ownedObjects(cib: Cib): XmlElement[] {
 }
 
 /** Returns a message with advice if an administrator has added resources to the group, because they would be removed with it. */
-export function foreignResourcesProblem(cib: Cib): string | undefined {
+export function foreignResourcesProblem(cib: Cib): Finding | undefined {
   const group = findGroup(cib);
   const foreign = (group ? descendants(group, 'primitive') : [])
     .map(({ attributes: { id = '' } }) => id)
     .filter((id) => !groupResources.some(({ name }) => name === id) && !furtherPartIds(cib).includes(id));
   if (foreign.length === 0) return undefined;
   const [be, them] = foreign.length === 1 ? ['is', 'it'] : ['are', 'them'];
-  const commands = foreign.map((id) => remedyText({ removeFromGroup: { group: groupId, resource: id } })).join(', ');
-  const advice = `take ${them} out of the group first (${commands})`;
-  return `${foreign.join(', ')} ${be} in the group ${groupId} and would be removed with it: ${advice}`;
+  const commands = foreign.map((id) => ({ removeFromGroup: { group: groupId, resource: id } }));
+  const advice = remedy`take ${them} out of the group first: ${commands}`;
+  return problem(`${foreign.join(', ')} ${be} in the group ${groupId} and would be removed with it`, advice);
 }
 
 function requireNoForeignResources(cib: Cib): void {
-  const problem = foreignResourcesProblem(cib);
-  if (problem !== undefined) throw new Failure('group-shared', problem);
+  const found = foreignResourcesProblem(cib);
+  if (found) throw failureOf('group-shared', found);
 }
 
 /** Returns the topology without the arbiter. It is empty if the levels existed only for the arbiter, and define no order of devices. */
@@ -157,10 +158,8 @@ async function ensureStopped(stopBy: Deadline | undefined, access: ClusterAccess
   const [active] = await running(access);
   if (!active) return;
   if (!stopBy) {
-    throw new Failure(
-      'group-running',
-      `${groupId} runs on ${active.nodes.join(', ')}: stop it first (${remedyText({ stop: groupId })})`,
-    );
+    const advice = remedy`stop it first: ${{ stop: groupId }}`;
+    throw failureOf('group-running', problem(`${groupId} runs on ${active.nodes.join(', ')}`, advice));
   }
   await writeStopped(groupId, true, access);
   const hasStopped = async () => (await running({ ...access, deadline: stopBy })).length === 0;

@@ -77,7 +77,7 @@ function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): 
   if (id === undefined) return undefined;
   return {
     evidence: `${id} lacks the meta attribute provides=unfencing, so it does not keep ${node} off the storage`,
-    remedy: `crm_resource --resource ${id} --meta --set-parameter provides --parameter-value unfencing`,
+    remedy: { command: `crm_resource --resource ${id} --meta --set-parameter provides --parameter-value unfencing` },
   };
 }
 

@@ -1,4 +1,5 @@
-import { remedyText } from '../../findings/remedy';
+import { failureOf, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
@@ -141,12 +142,13 @@ function secretFrom(file: string): string {
  */
 export function sbdFence(read: (file: string) => string | undefined = readTextFile): FenceRequest {
   const file = sbdFiles.find((candidate) => read(candidate) !== undefined);
-  const way = `configure SBD with a disk on both nodes first (${remedyText({ enableSbd: true })})`;
-  if (file === undefined) throw new Failure('fence-unknown', `--sbd: there is no ${sbdFiles.join(' and no ')}: ${way}`);
+  const way = remedy`configure SBD with a disk on both nodes first: ${{ enableSbd: true }}`;
+  if (file === undefined)
+    throw failureOf('fence-unknown', problem(`--sbd: there is no ${sbdFiles.join(' and no ')}`, way));
   const devices = sbdDisks(read);
   if (devices.length > 0) return { node: everyNode, agent: 'fence_sbd', params: { devices: devices.join(',') } };
   const diskless = 'diskless SBD is off (it needs stonith-watchdog-timeout, and on two nodes a quorum device)';
-  throw new Failure('fence-unknown', `--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}: ${way}`);
+  throw failureOf('fence-unknown', problem(`--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}`, way));
 }
 
 /**

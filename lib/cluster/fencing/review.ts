@@ -1,4 +1,5 @@
-import { remedyText } from '../../findings/remedy';
+import { failureOf, type Message, problem, warning } from '../../findings/finding';
+import { type Remedy, remedy } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
@@ -38,7 +39,7 @@ export async function reviewFencing(
   requested: readonly FenceRequest[],
   options: GroupOptions & FenceOptions & Pick<FencingRequest, 'nodes' | 'unlisted'>,
   deadline: Deadline,
-): Promise<string[]> {
+): Promise<Message[]> {
   const { ip, directory, fencing, nodes, unlisted } = options;
   const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes, unlisted });
   const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
@@ -72,12 +73,18 @@ async function withTraits(fence: FenceRequest): Promise<FenceRequest> {
   const { node, agent, params } = fence;
   const traits = await inspectDevice(fence);
   if (traits === undefined) {
-    const advice = 'install it (fence-agents), or correct its name (see stonith_admin --list-installed)';
-    throw new Failure('fence-unknown', `--fence ${node}=${agent}: this node has no fence agent ${agent}: ${advice}`);
+    const advice = remedy`install it (fence-agents), or correct its name; this lists them: ${{ command: 'stonith_admin --list-installed' }}`;
+    throw failureOf(
+      'fence-unknown',
+      problem(`--fence ${node}=${agent}: this node has no fence agent ${agent}`, advice),
+    );
   }
   if (agent === 'fence_sbd' && traits.msgwaitMs === undefined) {
-    const advice = 'check the disk with sbd -d DISK dump';
-    throw new Failure('fence-unknown', `cannot read the msgwait of the SBD disk ${params.devices ?? ''}: ${advice}`);
+    const advice = remedy`check the disk with ${{ command: 'sbd -d DISK dump' }}`;
+    throw failureOf(
+      'fence-unknown',
+      problem(`cannot read the msgwait of the SBD disk ${params.devices ?? ''}`, advice),
+    );
   }
   return { ...fence, traits };
 }
@@ -87,7 +94,7 @@ export function requireFencing(cib: Cib, planned: Fencing, nodes: readonly strin
   const { enabled, offBy } = fencingState(cib);
   if (!enabled) throw withoutFencing(`fencing is turned off in the cluster (${offBy}=false)`, 'turn it on');
   if (!planned.devices.some(({ isEnabled, kind }) => isEnabled && kind !== 'arbiter')) {
-    const advice = `give one for each node with --fence, or configure them (${remedyText({ createDevice: 'any' })})`;
+    const advice = remedy`give one for each node with --fence, or configure them: ${{ createDevice: 'any' }}`;
     throw withoutFencing('the cluster has no fencing device that is enabled', advice);
   }
   // Storage fencing keeps the data safe, so a pair that runs with it can still be maintained.
@@ -95,26 +102,26 @@ export function requireFencing(cib: Cib, planned: Fencing, nodes: readonly strin
   const gap = nodes
     .flatMap((node) => fencingGap(planned, node, corosync) ?? [])
     .find(({ isStorageOnly }) => !(isStorageOnly && isRegistered));
-  if (gap) throw new Failure('no-fencing', `${gap.evidence}: ${remedyText(gap.remedy)}`);
+  if (gap) throw failureOf('no-fencing', gap);
 }
 
-function withoutFencing(seen: string, advice: string): Failure {
-  return new Failure(
-    'no-fencing',
-    `${seen}, and without fencing a node that is cut off may still write to the shared data: ${advice}, or accept the risk with --no-fencing, which sets stonith-enabled=false`,
-  );
+function withoutFencing(seen: string, advice: Remedy): Failure {
+  const evidence = `${seen}, and without fencing a node that is cut off may still write to the shared data`;
+  const waiver = 'or accept the risk with --no-fencing, which sets stonith-enabled=false';
+  return failureOf('no-fencing', problem(evidence, [advice, waiver]));
 }
 
 /** Returns warnings about devices that will not have the effect that the administrator expects. */
-export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): string[] {
+export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): Message[] {
   const kept = fences.flatMap((fence) => {
     const id = fenceId(fence.node);
     const device = findResource(cib, id);
     if (!device) return [];
     const differing = differingParameters(fence, cib).join(', ');
     if (device.attributes.type === fence.agent && !differing) return [];
+    const change = remedy`change it with ${{ edit: id }}`;
     const detail = differing && `, with another ${differing}`;
-    return `--fence ${fence.node}: the cluster has ${id} already, which stays as it is${detail}: change it with ${remedyText({ edit: id })}`;
+    return warning(`--fence ${fence.node}: the cluster has ${id} already, which stays as it is${detail}`, change);
   });
   const planned = plannedFencing(readFencing(cib), fences);
   const unused = planned.nodes.flatMap(({ name }) =>

@@ -1,4 +1,5 @@
-import { type Remedy, remedy, remedyText } from '../../findings/remedy';
+import { type Finding, problem } from '../../findings/finding';
+import { type Remedy, remedy } from '../../findings/remedy';
 import {
   type Cib,
   clusterNodes,
@@ -115,10 +116,12 @@ export function isSameMove(one: Pick<MoveConstraint, 'resource' | 'way' | 'node'
 }
 
 /** Describes another move that is in the way, and what to do about it. */
-export function otherMoveText({ id, resource, way, node, ends }: MoveConstraint): string {
+export function otherMoveFinding({ id, resource, way, node, ends }: MoveConstraint): Finding {
   const move = way === 'to' ? `another move of ${resource} to` : `a ban or another move of ${resource} away from`;
-  const end = ends === undefined ? 'does not expire:' : `expires at ${localTime(ends)}: wait for the move, or,`;
-  return `${move} ${node} has set the constraint ${id}, which ${end} if it is no longer wanted, clear it with ${remedyText({ clear: resource })}`;
+  const [end, wait] =
+    ends === undefined ? ['does not expire', ''] : [`expires at ${localTime(ends)}`, 'wait for the move, or, '];
+  const advice = remedy`${wait}if it is no longer wanted, clear it with ${{ clear: resource }}`;
+  return problem(`${move} ${node} has set the constraint ${id}, which ${end}`, advice);
 }
 
 /** In an opt-in cluster a newly registered resource would start nowhere. */

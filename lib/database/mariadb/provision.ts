@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { filesIn, readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
@@ -45,9 +47,8 @@ export const mariadbProvision: Provision = {
     }
     const { data } = serverPathsOf('mariadb');
     if (holdsData(newDefaultData) && !holdsData(data)) {
-      return [
-        `MariaDB's data is in ${newDefaultData}, but xcatha shares ${data}: on both nodes, stop MariaDB, write [mysqld] and datadir=${data} into ${join(dirname(settingsFile()), 'zz-site.cnf')}, and run:\n  systemctl is-active mariadb || mv -T ${newDefaultData} ${data}`,
-      ];
+      const advice = remedy`on both nodes, stop MariaDB, write [mysqld] and datadir=${data} into ${join(dirname(settingsFile()), 'zz-site.cnf')}, and run: ${{ command: `systemctl is-active mariadb || mv -T ${newDefaultData} ${data}` }}`;
+      return [problem(`MariaDB's data is in ${newDefaultData}, but xcatha shares ${data}`, advice)];
     }
     const address = settingsAreShared() ? undefined : configuredAddress();
     const listeners = listenersIn(address ?? '');

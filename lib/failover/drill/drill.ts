@@ -1,7 +1,7 @@
 import { unitPrefix } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { clusterSituation, isStarted, type Situation } from '../../cluster/state/situation';
-import { type Finding, findingText, listText, mergeFindings } from '../../findings/finding';
+import { errorOf, type Finding, listText, mergeFindings } from '../../findings/finding';
 import { queryCluster } from '../../inspection/facts/cluster';
 import { forecastMove } from '../../inspection/facts/forecast';
 import { siteSettings } from '../../inspection/facts/own-xcat';
@@ -157,7 +157,7 @@ export class Drill {
     };
     await waitUntil(isFit, Deadline.in(recoveryMs), 2000);
     if (stop.aborted) throw new Error('interrupted');
-    if (obstacles.length > 0) throw new Error(findingText(mergeFindings(...obstacles)));
+    if (obstacles.length > 0) throw errorOf(mergeFindings(...obstacles));
     const back = moveTo(home);
     const before = await clusterSituation();
     await requestMove(back);

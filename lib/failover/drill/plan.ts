@@ -1,7 +1,6 @@
 import { groupId } from '../../cluster/configuration/model';
 import { isStarted } from '../../cluster/state/situation';
-import { listText, mergeFindings } from '../../findings/finding';
-import { findingMessage } from '../../findings/render';
+import { failureOf, headed, listText, mergeFindings } from '../../findings/finding';
 import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
 import { waitingFor } from '../../host/waiting';
@@ -46,11 +45,10 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
   const readiness = verdict ? readinessText(verdict) : `${passive} has not tested its readiness`;
   const isReady = verdict !== undefined && (dryRun ? verdict.reasons.length === 0 : verdict.state === 'ready');
   if (!isReady && !force) {
-    const causes = verdict?.reasons.length
-      ? [findingMessage(mergeFindings(...verdict.reasons))]
-      : (verdict?.remarks ?? []);
-    const why = causes.length > 0 ? `: ${causes.join('; ')}` : '';
-    throw new Failure('standby-not-ready', `${readiness}${why}${why.includes('\n') ? '\n' : '; '}nothing was moved`);
+    const refusal = `nothing was moved: ${readiness}`;
+    if (verdict?.reasons.length)
+      throw failureOf('standby-not-ready', headed(refusal, mergeFindings(...verdict.reasons)));
+    throw new Failure('standby-not-ready', [refusal, ...(verdict?.remarks ?? [])].join('; '));
   }
   const { node, cib, parameters, situation } = found;
   if (!force) await requireRoomForTakeover(found, deadline);

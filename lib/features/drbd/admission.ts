@@ -1,5 +1,5 @@
 import { type Finding, problem } from '../../findings/finding';
-import { guarded, remedy } from '../../findings/remedy';
+import { guarded, remedy, undoRun } from '../../findings/remedy';
 import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { bootId } from '../../host/run-state';
@@ -45,9 +45,12 @@ export function partProblem(record: DrbdRecord | undefined, candidate: Candidate
     return ownSet !== undefined || isRegistered ? problem('this pair was set up without --drbd', removal) : undefined;
   const { first, set, isReady } = record;
   if (ownSet !== undefined && ownSet !== set)
-    return problem(`this node belongs to data set ${ownSet}, DRBD holds ${set}`, 'run xcatha-setup remove here first');
+    return problem(
+      `this node belongs to data set ${ownSet}, DRBD holds ${set}`,
+      remedy`first run here: ${{ command: 'xcatha-setup remove' }}`,
+    );
   if (begunSet !== undefined && begunSet !== set)
-    return problem(`${first} began its set-up before this node did`, 'run xcatha-setup rollback here first');
+    return problem(`${first} began its set-up before this node did`, remedy`first run here: ${undoRun}`);
   if (isRegistered || (first === node ? (ownSet ?? begunSet) === set : isReady)) return undefined;
   const stillHas = (name: string, value: string) =>
     `[ "$(crm_attribute --query --quiet --name ${drbdRecordId}-${name})" = ${shellWord(value)} ]`;
@@ -69,7 +72,7 @@ export function kernelNameProblem(hostname: string, node: string): Finding | und
   if (hostname === node) return undefined;
   return problem(
     `DRBD needs the host name to be the node's name in the cluster, but they are ${hostname} and ${node}`,
-    `run hostnamectl set-hostname ${node}`,
+    remedy`run ${{ command: `hostnamectl set-hostname ${node}` }}`,
   );
 }
 

@@ -1,7 +1,7 @@
 import { storagePrimitives } from '../../cluster/state/dependencies';
 import { type DrbdClone, isPromoted } from '../../cluster/state/drbd';
 import { type Finding, headed, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { type Remedy, remedy } from '../../findings/remedy';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import {
   callsFenceHandler,
@@ -66,8 +66,8 @@ function replicatedCluster(facts: Known): Cluster {
   throw new NotApplicable('the group does not depend on DRBD');
 }
 
-function change(resource: string, what: string): string {
-  return `${what} on both nodes, then run drbdadm adjust ${resource}`;
+function change(resource: string, what: string): Remedy {
+  return remedy`${what} on both nodes, then run ${{ command: `drbdadm adjust ${resource}` }}`;
 }
 
 /** The policies that never throw changes away. `consensus` follows after-sb-0pri. */
@@ -160,7 +160,9 @@ function cloneFindings(startsAtBoot: boolean, cib: Cib, clone: DrbdClone): (Find
   const unbound = missingPromotionConstraints(cib, clone);
   return [
     startsAtBoot &&
-      warning('drbd.service is enabled, so DRBD starts and stops without Pacemaker', 'systemctl disable drbd'),
+      warning('drbd.service is enabled, so DRBD starts and stops without Pacemaker', {
+        command: 'systemctl disable drbd',
+      }),
     unmonitored.length > 0 &&
       warning(
         `${clone.id} has no monitor for the role ${listText(unmonitored)}, so its promotion score gets stale`,

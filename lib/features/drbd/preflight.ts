@@ -7,6 +7,7 @@ import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, readStorage } from '../../cluster/configuration/storage';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, problem } from '../../findings/finding';
+import { remedy, undoRun } from '../../findings/remedy';
 import { namesIn, readLocalFile } from '../../host/files/local-file';
 import { currentHostname } from '../../host/names/hostname';
 import { heldAddresses } from '../../host/network/addresses';
@@ -129,7 +130,7 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
     isBlank &&
       part === 'first' &&
       hasFormatted &&
-      problem(`--drbd ${given} has lost what the interrupted run wrote`, 'run xcatha-setup rollback first'),
+      problem(`--drbd ${given} has lost what the interrupted run wrote`, undoRun),
     conflictProblem(given, disk, record, others),
     !state && inUseProblem(record),
     kernelNameProblem(currentHostname(), node),
@@ -139,7 +140,9 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
       ? directoryProblem(options.directory, cluster)
       : mountPointProblem(options.directory, filesystem, cluster),
     (await isEnabledAtBoot('drbd', deadline)) &&
-      problem('drbd.service would start the resource at boot, which only Pacemaker may', 'run systemctl disable drbd'),
+      problem('drbd.service would start the resource at boot, which only Pacemaker may', {
+        command: 'systemctl disable drbd',
+      }),
   );
   return {
     part,
@@ -271,15 +274,19 @@ function isMinorUp(minor: number): boolean {
 }
 
 function inUseProblem({ minor, port }: DrbdLayout): Finding | undefined {
-  if (isMinorUp(minor)) return problem(`/dev/drbd${minor} is in use on this node`, 'free it: see drbdsetup show');
+  if (isMinorUp(minor))
+    return problem(`/dev/drbd${minor} is in use on this node`, remedy`free it: see ${{ command: 'drbdsetup show' }}`);
   if (!listeningPorts().has('tcp', port)) return undefined;
-  return problem(`TCP port ${port}, which DRBD is to use, is in use on this node`, 'free it: see ss -ltnp');
+  return problem(
+    `TCP port ${port}, which DRBD is to use, is in use on this node`,
+    remedy`free it: see ${{ command: 'ss -ltnp' }}`,
+  );
 }
 
 function otherDiskProblem(given: string, own: ConfiguredResource | undefined): Finding {
   return problem(
     `DRBD uses ${own?.disks.join(', ')} on this node, not ${given}`,
-    `give that device; to replace it, first run drbdadm detach ${drbdResource} while the other disk is up to date`,
+    remedy`give that device; to replace it, while the other disk is up to date, first run ${{ command: `drbdadm detach ${drbdResource}` }}`,
   );
 }
 

@@ -2,6 +2,7 @@ import { isAddressId } from '../../cluster/configuration/followers';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
+import { remedy, showFailures } from '../../findings/remedy';
 import { placesText } from '../../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../../host/network/interfaces';
 import { ownAddressBeside, type VirtualAddress } from '../../host/network/virtual-address';
@@ -48,7 +49,7 @@ function addressFinding(address: VirtualAddress, facts: Known): Finding {
     return problem(`this node has no address in the network of ${ip}`, 'add one, or the address cannot start here');
   if (isActive(facts)) {
     if (places.length > 0) return ok(placesText(places));
-    return problem(`${ip} is on no interface of this node`, 'crm_mon -1rf shows why its resource is stopped');
+    return problem(`${ip} is on no interface of this node`, remedy`see why its resource is stopped: ${showFailures}`);
   }
   if (places.length === 0) return ok(`${ip} is on no interface`);
   return problem(placesText(places), 'only the active node may have it: remove it here with ip address delete');

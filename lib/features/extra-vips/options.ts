@@ -1,4 +1,6 @@
 import { retireCommand } from '../../cluster/state/retired';
+import { warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
@@ -23,9 +25,11 @@ export const extraVipsFeature: Feature = {
     (options.extraVips ?? [])
       .map((text) => readVirtualAddress(text).ip)
       .filter((ip) => !extraVips.some((one) => one.ip === ip))
-      .map(
-        (ip) =>
-          `the backup names ${ip}, which the pair no longer has: afterwards run ${retireCommand({ extraVips: [ip] })}`,
+      .map((ip) =>
+        warning(
+          `the backup names ${ip}, which the pair no longer has`,
+          remedy`afterwards run ${{ command: `${retireCommand({ extraVips: [ip] })}` }}`,
+        ),
       ),
 };
 

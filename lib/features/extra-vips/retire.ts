@@ -3,7 +3,7 @@ import { isAddressId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { provisionFor } from '../../database/provisions';
-import { sampleText } from '../../findings/finding';
+import { listed, type Message } from '../../findings/finding';
 import { heldAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
 import { readVirtualAddress } from '../../host/network/virtual-address';
@@ -202,13 +202,13 @@ function namedConfiguration(site: SiteTable) {
 }
 
 /** Only the site knows what its own records stand for. */
-async function recordWarnings({ addresses }: Retirement, site: SiteTable): Promise<string[]> {
+async function recordWarnings({ addresses }: Retirement, site: SiteTable): Promise<Message[]> {
   const configuration = namedConfiguration(site);
   if (!configuration) return [];
   const own = addresses.flatMap(({ ip, hostname }) => [ip, ...(hostname ? [labelOf(hostname)] : [])]);
   const hosts = new Map(own.map((word) => [word, '']));
   const { records } = await recordsNamingHosts(configuration, hosts, Deadline.in(limitMs));
-  return records.length > 0 ? [`change or delete these DNS records of your own: ${sampleText(records)}`] : [];
+  return records.length > 0 ? [listed('change or delete these DNS records of your own', records)] : [];
 }
 
 /** PostgreSQL would log a warning about the missing address at each start. MariaDB listens on all addresses. */

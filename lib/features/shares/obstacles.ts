@@ -1,6 +1,5 @@
 import { shareddata } from '../../cluster/configuration/resources';
-import { remedy } from '../../findings/remedy';
-import { findingMessage } from '../../findings/render';
+import { type Message, problem } from '../../findings/finding';
 import { run } from '../../host/programs/run';
 import { notAttached } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
@@ -19,12 +18,12 @@ const lookMs = 60_000;
 const walkMs = 3600_000;
 
 /** All problems, one sentence each. */
-export async function shareProblems(context: SetupContext): Promise<string[]> {
+export async function shareProblems(context: SetupContext): Promise<Message[]> {
   return [...(await obstacles(context)), ...(await ownerProblems(context)), ...(await writerProblems(context))];
 }
 
 /** Returns why already shared paths cannot be attached on this node. */
-async function obstacles({ directory, shares, newShares, manifest, relayed }: SetupContext): Promise<string[]> {
+async function obstacles({ directory, shares, newShares, manifest, relayed }: SetupContext): Promise<Message[]> {
   const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
   const detached = notAttached(shared);
   if (detached.length === 0) return [];
@@ -50,7 +49,7 @@ async function obstacles({ directory, shares, newShares, manifest, relayed }: Se
  * Files store numeric UIDs and GIDs. If an owner's id differs between nodes, its service cannot read its data on one of them, and another
  * account can. This is refused for a path that --share adds and on a joining node; later, `check` reports it.
  */
-async function ownerProblems(context: SetupContext): Promise<string[]> {
+async function ownerProblems(context: SetupContext): Promise<Message[]> {
   const { directory, node, accounts, records, shares, newShares, options, isNew, origin } = context;
   const others = records.flatMap((one) =>
     one.node !== node && one.accounts ? [{ node: one.node, accounts: one.accounts }] : [],
@@ -58,7 +57,7 @@ async function ownerProblems(context: SetupContext): Promise<string[]> {
   if (others.length === 0) return [];
   const isGiven = (path: string) => options.shares?.some((text) => [path, `${path}/`].includes(text)) ?? false;
   const isOfUnit = (path: string) => isGiven(path) || context.units.length > 0;
-  const problems: string[] = [];
+  const problems: Message[] = [];
   for (const { path, source } of shareAttachments(directory, shares)) {
     const isAdded = newShares.includes(path);
     if (!(isAdded ? isGiven(path) : isNew && isOfUnit(path))) continue;
@@ -70,14 +69,13 @@ async function ownerProblems(context: SetupContext): Promise<string[]> {
       (one, other) => Number(other.node === from) - Number(one.node === from),
     );
     for (const { text, advice } of accountDifferences(owners, nodes, directory)) {
-      const steps = remedy`${advice}; then run xcatha-setup again where you did`;
-      problems.push(findingMessage({ evidence: `${path}: ${text}`, remedy: steps }));
+      problems.push(problem(`${path}: ${text}`, [advice, 'then run xcatha-setup again where you did']));
     }
   }
   return problems;
 }
 
-async function writerProblems(context: SetupContext): Promise<string[]> {
+async function writerProblems(context: SetupContext): Promise<Message[]> {
   const { directory, newShares } = context;
   const local = notAttached(shareAttachments(directory, newShares));
   const paths = local.map(({ path }) => path);

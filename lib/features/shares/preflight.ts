@@ -1,7 +1,7 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { outdatedPaths, registeredShares, retireCommand } from '../../cluster/state/retired';
-import { listText } from '../../findings/finding';
+import { listText, type Message, problem } from '../../findings/finding';
 import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
 import { attachmentState } from '../../host/storage/attachment';
 import type { Cluster } from '../../inspection/facts/cluster';
@@ -44,7 +44,7 @@ export async function resolveExtras(found: ShareFacts, deadline: Deadline): Prom
   const wanted = [...asked, ...neededShares(found, [...present, ...linked, ...asked])];
   const obstacle = wanted.length > 0 ? shareObstacle(found) : undefined;
   const places = { ...options, directory: found.realDirectory, shares: [...present, ...linked] };
-  const problems = asked.flatMap((path) => {
+  const problems: Message[] = asked.flatMap((path) => {
     const isLocal = obstacle === undefined && !isAttached(options.directory, path);
     const local = () => localPathProblem(localPath(path)) ?? mountPointProblem(localPath(path));
     return valueProblems('share', path, sharePathProblem(path, places) ?? (isLocal ? local() : undefined));
@@ -52,10 +52,8 @@ export async function resolveExtras(found: ShareFacts, deadline: Deadline): Prom
   const newShares = obstacle === undefined ? wanted : [];
   const overlaps = (path: string) => newShares.some((added) => isBelow(path, [added]) || isBelow(added, [path]));
   const outdated = outdatedPaths(cluster.cib)[cluster.node]?.filter(overlaps) ?? [];
-  if (outdated.length > 0)
-    problems.push(
-      `this host has old content in ${listText(outdated)}: first run ${retireCommand({ shares: outdated })}`,
-    );
+  const retire = { command: retireCommand({ shares: outdated }) };
+  if (outdated.length > 0) problems.push(problem(`this host has old content in ${listText(outdated)}`, retire));
   // A new unit is not started on data that is still local.
   const ofUnits = await resolveUnits(found, obstacle !== undefined && asked.length > 0, deadline);
   if (problems.length + ofUnits.problems.length > 0) throw new Refusal([...problems, ...ofUnits.problems]);

@@ -5,7 +5,8 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/followers';
 import { outdatedPaths, registeredShares, retiredSharesId } from '../../cluster/state/retired';
-import { listText } from '../../findings/finding';
+import { errorOf, type Finding, listText, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { currentExports } from '../../host/exports';
 import { freeName, isBelow, trimSlash } from '../../host/files/paths';
 import { processesUsing } from '../../host/programs/processes';
@@ -117,14 +118,15 @@ export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement>
   },
 };
 
-function missingProblems({ paths, directory, storage, node }: Retirement, sources: readonly Attachment[]): string[] {
+function missingProblems({ paths, directory, storage, node }: Retirement, sources: readonly Attachment[]): Finding[] {
   const missing = paths.filter((path) => !sources.some((one) => one.path === path));
   if (missing.length === 0) return [];
-  const byHand = `copy it from the other host yourself, then run crm_attribute --delete --name ${retiredSharesId}-${node}`;
+  const byHand = remedy`copy it from the other host yourself, then run ${{ command: `crm_attribute --delete --name ${retiredSharesId}-${node}` }}`;
+  const activate = remedy`make this node active: ${{ command: 'xcatha-failover --activate' }}; and run this again, or ${byHand}`;
   return [
     storage
-      ? `${directory} no longer has the data of ${listText(missing)}: ${byHand}`
-      : `the data of ${listText(missing)} is on ${directory}, which is not mounted here: make this node active (xcatha-failover --activate) and run this again, or ${byHand}`,
+      ? problem(`${directory} no longer has the data of ${listText(missing)}`, byHand)
+      : problem(`the data of ${listText(missing)} is on ${directory}, which is not mounted here`, activate),
   ];
 }
 
@@ -171,7 +173,7 @@ export const lastCopy: Step<LastCopyMemo, Retirement> = {
     const { context, note } = work;
     const sources = await sourcesOf(context);
     const [missing] = missingProblems(context, sources);
-    if (missing) throw new Error(missing);
+    if (missing) throw errorOf(missing);
     // Detaching a path would end the processes that still read there.
     const attached = sources.filter((one) => attachmentState(one) === 'attached').map(({ path }) => path);
     if (!(await waitUntil(() => processesUsing(attached).length === 0, Deadline.in(10_000))))

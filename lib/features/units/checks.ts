@@ -3,7 +3,7 @@ import { vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import { failedText, isInTransition } from '../../cluster/state/situation';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { remedy, showFailures } from '../../findings/remedy';
 import type { LocalUnit } from '../../host/programs/local-units';
 import type { Starters } from '../../host/programs/unit-starters';
 import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
@@ -54,13 +54,15 @@ export const unitChecks: readonly Check<Known>[] = [
 /** Reports site units that have failed or do not run. A unit that an administrator has stopped is not reported as down. */
 export function unitFindings({ cib, situation }: Pick<Cluster, 'cib' | 'situation'>): Finding[] {
   const findingOf = ({ id, name, role, disabled, failures }: UnitState): Finding[] => {
-    const advice = remedy`journalctl -u ${name} on that node says why; after the repair: ${{ cleanup: id }}`;
+    const advice = remedy`see why, on that node: ${{ command: `journalctl -u ${name}` }}; after the repair: ${{ cleanup: id }}`;
     const failed = failures.map(failedText).join('; ');
     const { activeNode } = situation;
     const isDown = activeNode !== undefined && role !== 'Started' && !disabled && !isInTransition({ role });
     if (isDown && failed) return [problem(`${name} does not run on ${activeNode}: ${failed}`, advice)];
     if (isDown)
-      return [warning(`${name} does not run on ${activeNode}`, 'unless it is about to start, see crm_mon -1rf')];
+      return [
+        warning(`${name} does not run on ${activeNode}`, remedy`unless it is about to start, see why: ${showFailures}`),
+      ];
     return failed ? [warning(failed, advice)] : [];
   };
   return unitStates(cib, situation).flatMap(findingOf);

@@ -2,8 +2,8 @@ import { basename } from 'node:path';
 import { unitResourceId } from '../../cluster/configuration/followers';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredShares } from '../../cluster/state/retired';
-import { listText } from '../../findings/finding';
-import { remedyText } from '../../findings/remedy';
+import { type Finding, listText, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { localUnits } from '../../host/programs/local-units';
 import { serviceName, unitName } from '../../host/programs/unit-files';
 import type { Symlink } from '../../host/programs/unit-links';
@@ -92,13 +92,13 @@ export function stayingOrders({ request }: Retirement, cib: Cib) {
 }
 
 /** Nothing would stop such a unit before a failover takes its files away. */
-function writerProblems({ request }: Retirement, kept: readonly string[]): string[] {
+function writerProblems({ request }: Retirement, kept: readonly string[]): Finding[] {
   const staying = currentAttachments().filter(({ path }) => !request.shares.includes(path));
   const writers = writersOf(staying.map(({ path }) => path));
   return kept.flatMap((name) => {
     const place = writers.find(({ unit }) => unit === name)?.place;
-    const advice = `retire that path too, or stop the unit first (${remedyText({ stop: unitResourceId(name) })})`;
-    return place === undefined ? [] : [`${name} writes to ${place}, which moves with the management node: ${advice}`];
+    const advice = remedy`retire that path too, or stop the unit first: ${{ stop: unitResourceId(name) }}`;
+    return place ? problem(`${name} writes to ${place}, which moves with the management node`, advice) : [];
   });
 }
 

@@ -1,6 +1,5 @@
 import { rmSync } from 'node:fs';
 import { listText } from '../../findings/finding';
-import { findingMessage } from '../../findings/render';
 import { reloadUnits } from '../../host/programs/owned-units';
 import { isTied, type SocketTie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
 import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';
@@ -49,7 +48,7 @@ export const units: Step<UnitsMemo> = {
     // systemd may still know links that the interrupted run has removed.
     if (context.journal.entry('units')?.state === 'begun') return StepPlan.todo('finish disabling them');
     const { starters, running } = await survey(context);
-    const problems = starters.flatMap(foreignStarters).map(findingMessage);
+    const problems = starters.flatMap(foreignStarters);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     // On the first node, the step "data" stops them.
     const isStoppedHere = context.manifest || context.journal.isDone('data');

@@ -50,7 +50,7 @@ export function crashProblem(attached: readonly string[], directory: string, clu
   }
   return problem(
     `${attached.join(', ')} still lead to ${directory}, left by a crash`,
-    'first run systemctl restart xcatha-tidy',
+    remedy`first run ${{ command: 'systemctl restart xcatha-tidy' }}`,
   );
 }
 
@@ -73,28 +73,28 @@ export function dataSetProblem(
   if (isRemoving) {
     return problem(
       'a removal on this node was interrupted',
-      'run xcatha-setup remove again first (if the management node runs elsewhere now, move it here before)',
+      remedy`if the management node runs elsewhere now, move it here; then finish the removal: ${{ command: 'xcatha-setup remove' }}`,
     );
   }
   const advice = `check that ${directory} is the right directory, and mounted`;
   if (own !== undefined && own !== manifest?.set) {
     const there = manifest ? `holds data set ${manifest.set}` : 'holds none';
     const replaced = manifest
-      ? 'if that one has replaced it, xcatha-setup remove first'
-      : `if the data was moved or restored here, .xcatha belongs to it, so copy that too; ${lostStorageAdvice}; to use another directory, first run xcatha-setup remove`;
-    return problem(`this node was set up for data set ${own}, ${directory} ${there}`, `${advice}; ${replaced}`);
+      ? remedy`if that one has replaced it, first run ${{ command: 'xcatha-setup remove' }}`
+      : remedy`if the data was moved or restored here, .xcatha belongs to it, so copy that too; ${lostStorageAdvice}; to use another directory, first run ${{ command: 'xcatha-setup remove' }}`;
+    return problem(`this node was set up for data set ${own}, ${directory} ${there}`, [advice, replaced]);
   }
   if (manifest || !registeredParameters(cluster.cib)) return undefined;
   if (waitsForLastNode(cluster.cib)) {
     return problem(
       `${directory} holds no data set here`,
-      'move the storage here from the node that is set up, or first run xcatha-setup --serve-at-once there',
+      remedy`move the storage here from the node that is set up, or first run there: ${{ command: 'xcatha-setup --serve-at-once' }}`,
     );
   }
-  return problem(
-    `the cluster has the group ${groupId} already, but ${directory} holds no data set`,
-    `${advice}; ${lostStorageAdvice}`,
-  );
+  return problem(`the cluster has the group ${groupId} already, but ${directory} holds no data set`, [
+    advice,
+    lostStorageAdvice,
+  ]);
 }
 
 /** The resource of --after has not mounted the directory on the first node. */

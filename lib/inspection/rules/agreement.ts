@@ -1,4 +1,5 @@
 import { type Finding, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import type { Accounts } from '../../host/accounts';
 import { namesOfAddress, strayAddress } from '../../host/names/name-service';
 import type { SetupOptions } from '../../options';
@@ -136,7 +137,7 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
     if (ahead <= clockToleranceSeconds) return [];
     return problem(
       `the clock of ${node} is at least ${ahead} s ahead of this node's`,
-      'correct both clocks (chronyc makestep)',
+      remedy`correct both clocks: ${{ command: 'chronyc makestep' }}`,
     );
   });
 }

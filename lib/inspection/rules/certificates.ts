@@ -1,15 +1,13 @@
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { onlyWhileActive, remedy } from '../../findings/remedy';
+import { remedy, savingFirst } from '../../findings/remedy';
 import type { CertificateFacts } from '../../xcat/certificates';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Check, check, type Facts, settingsOrSkip } from '../questions';
 
 const dayMs = 24 * 3600 * 1000;
-const renewal = onlyWhileActive(
-  'cp -aH /etc/xcat /root/.xcat "$(mktemp -d /root/xcat-before.XXXXXX)" && xcatconfig -c',
-);
+const renewal = savingFirst('/etc/xcat /root/.xcat', 'xcatconfig -c');
 /** xcatconfig also rewrites a policy rule. Service nodes have copies of the certificates, and goconserver reads them when it starts. */
-const regenerate = remedy`on the active node, save the present ones in /root, replace the CA and restart xcatd: ${renewal}; then run xcatha-setup again, makeconservercf (with goconserver: systemctl restart goconserver), and updatenode SERVICENODES -k where there are service nodes`;
+const regenerate = remedy`on the active node, save the present ones in /root, replace the CA and restart xcatd: ${renewal}; then run xcatha-setup again, and for conserver: ${{ command: 'makeconservercf' }}; for goconserver: ${{ command: 'systemctl restart goconserver' }}; for service nodes: ${{ command: 'updatenode SERVICENODES -k' }}`;
 /** How many days before its expiry a certificate causes a warning. */
 const earlyDays = 30;
 

@@ -1,6 +1,15 @@
 import { tuningProperties } from '../../cluster/configuration/model';
 import { optInCluster, registeredParameters } from '../../cluster/state/group';
-import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import {
+  type Finding,
+  listText,
+  mergeFindings,
+  messageFor,
+  ok,
+  problem,
+  summaryOf,
+  warning,
+} from '../../findings/finding';
 import { onlyWithout, remedy } from '../../findings/remedy';
 import { startAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
@@ -19,7 +28,7 @@ import { startObstacles } from './unfinished-data';
 export const clusterChecks: readonly Check[] = [
   check('cluster-running', 'the cluster answers on this node', ({ cluster, localSet }) => {
     const judged = localSet === undefined ? warning : problem;
-    if (!('known' in cluster)) return judged(cluster.why, startAdvice);
+    if (!('known' in cluster)) return judged(summaryOf(messageFor(cluster.failure ?? cluster.why)), startAdvice);
     if (!cluster.known) return judged('no cluster software here', 'install corosync, pacemaker and crmsh or pcs');
     const { node, situation } = cluster.known;
     return ok(`Pacemaker ${situation.release ?? ''}, this node is ${node}`);
@@ -40,7 +49,7 @@ export const clusterChecks: readonly Check[] = [
     if (missing.length === 0) return ok(`enabled: ${units.map(({ unit }) => unit).join(', ')}`);
     return warning(
       `not enabled: ${listText(missing)}`,
-      `a fenced node would not rejoin the cluster: systemctl enable ${missing.join(' ')}, unless that is intended`,
+      remedy`a fenced node would not rejoin the cluster; unless that is intended, run ${{ command: `systemctl enable ${missing.join(' ')}` }}`,
     );
   }),
   check('cluster-node-names', 'each node has a name in corosync.conf', (facts) => {
@@ -106,7 +115,7 @@ export function quorumDeviceFinding(units: readonly { unit: string; running: boo
   if (dead === undefined) return undefined;
   return problem(
     `${dead} does not run, so the quorum device has no vote`,
-    `systemctl start ${dead}: without it, losing a node may lose quorum`,
+    remedy`without it, losing a node may lose quorum: ${{ command: `systemctl start ${dead}` }}`,
   );
 }
 

@@ -1,6 +1,16 @@
 import { dirname } from 'node:path';
 import { outdatedPaths, retireCommand } from '../../cluster/state/retired';
-import { type Finding, listText, mergeFindings, ok, problem, sampleText, warning } from '../../findings/finding';
+import {
+  type Finding,
+  listed,
+  listText,
+  mergeFindings,
+  ok,
+  problem,
+  sampleText,
+  warning,
+} from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import type { HostMentions } from '../../xcat/files/host-mentions';
@@ -42,15 +52,15 @@ export const dataChecks: readonly Check[] = [
     if (isCopiedBack(facts)) {
       return problem(
         `a removal has copied the data set of this node from ${directory} back to another node`,
-        'run xcatha-setup remove on this node, too',
+        remedy`on this node too, run ${{ command: 'xcatha-setup remove' }}`,
       );
     }
     if (manifest) return mergeFindings(setFinding(facts, manifest), contentFinding(facts, manifest));
     requireFinished(facts);
-    return problem(
-      `${directory} holds no data set (.xcatha/manifest.json)`,
-      `mount the shared storage there; ${lostStorageAdvice}`,
-    );
+    return problem(`${directory} holds no data set (.xcatha/manifest.json)`, [
+      'mount the shared storage there',
+      lostStorageAdvice,
+    ]);
   }),
   check(
     'data-attached',
@@ -68,12 +78,12 @@ export const dataChecks: readonly Check[] = [
         const where = { attached: '', foreign: 'leads elsewhere', detached: "is this node's own" };
         return problem(
           wrong.map(({ path, state }) => `${path} ${where[state]}`).join(', '),
-          'the cluster repairs it by a restart of xcat-shareddata; find out what changed it: xcatconfig -c, or the upgrade of a package',
+          'the cluster repairs it by a restart of xcat-shareddata; find out what changed it, such as xcatconfig or the upgrade of a package',
         );
       }
       return problem(
         `still lead to the shared directory: ${wrong.map(({ path }) => path).join(', ')}`,
-        'left by a crash: run no command of xCAT here before it is clean: systemctl restart xcatha-tidy',
+        remedy`left by a crash: run no command of xCAT here before it is clean: ${{ command: 'systemctl restart xcatha-tidy' }}`,
       );
     },
   ),
@@ -98,7 +108,10 @@ export const dataChecks: readonly Check[] = [
   check('data-retired', 'every host has the current data of the retired shares', (facts) => {
     const cib = valueIfKnown(facts.cluster)?.cib;
     const outdated = Object.entries(cib ? outdatedPaths(cib) : {}).map(([node, shares]) =>
-      warning(`${node} still has its old content of ${listText(shares)}`, `run ${retireCommand({ shares })} there`),
+      warning(`${node} still has its old content of ${listText(shares)}`, {
+        host: node,
+        command: retireCommand({ shares }),
+      }),
     );
     return mergeFindings(ok('no host is waiting for any'), ...outdated);
   }),
@@ -108,7 +121,7 @@ export const dataChecks: readonly Check[] = [
     if (mounts.length === 0) return ok('no mounts below them');
     return warning(
       `mounted on this node only: ${mounts.join(', ')}`,
-      'a stop of the management node unmounts what is in the shared data; by hand: mount --make-rprivate PATH && umount --recursive PATH',
+      remedy`a stop of the management node unmounts what is in the shared data; by hand: ${{ command: 'mount --make-rprivate PATH && umount --recursive PATH' }}`,
     );
   }),
   check('data-covered', 'the shared data covers no mount of this node', (facts) => {
@@ -148,7 +161,7 @@ export const dataChecks: readonly Check[] = [
       ...valueOrSkip(facts.unfinishedImages).map(({ name, path }) =>
         warning(
           `nodes cannot boot the image ${name}, because packimage has not finished ${path}`,
-          `unless it is still running, repeat it: packimage ${shellWord(name)}`,
+          remedy`unless it is still running, repeat it: ${{ command: `packimage ${shellWord(name)}` }}`,
         ),
       ),
     );
@@ -191,7 +204,7 @@ function mentionFindings(mentions: Unshared['mentions']): Finding[] {
   return [
     files.length > 0 &&
       warning(
-        `these files name a single host, and are not corrected: ${sampleText(files, 20)}`,
+        listed('these files name a single host, and are not corrected', files),
         'where they mean the management node, enter the virtual address, on the active node after the set-up',
       ),
     unsearched.length > 0 && warning(`there was no time to search all of ${sampleText(unsearched)}`, byHand),
@@ -263,7 +276,7 @@ function setFinding(facts: Facts, { set }: Manifest): Finding {
   if (facts.localSet !== undefined) {
     return problem(
       `${found}, this node was set up for ${facts.localSet}`,
-      'mount the right storage; if the data was replaced on purpose, run xcatha-setup remove here, then the set-up',
+      remedy`mount the right storage; if the data was replaced on purpose, run here: ${{ command: 'xcatha-setup remove' }}; then run the set-up`,
     );
   }
   if (!valueIfKnown(facts.cluster)?.situation.resources.length)

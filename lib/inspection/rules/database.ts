@@ -1,5 +1,6 @@
 import { locationsText } from '../../database/outside-files';
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, registeredCluster, requireActive, requireFinished, settingsOrSkip } from '../questions';
@@ -84,7 +85,7 @@ export const databaseChecks: readonly Check[] = [
     if (files.length === 0) {
       return warning(
         "no cron file or timer of this node calls xcatha-setup backup, or dumpxCATdb with xCAT's commands in PATH",
-        'shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: 0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null',
+        remedy`shared storage does not replace a backup: add this line to a file in /etc/cron.d on both nodes: ${{ command: '0 3 * * * root /usr/sbin/xcatha-setup backup DIR --keep 14 >/dev/null' }}`,
       );
     }
     const last = valueIfKnown(facts.lastBackup);
@@ -92,6 +93,9 @@ export const databaseChecks: readonly Check[] = [
     const evidence = `${files.join(', ')}; the last backup is ${last.path} on ${last.node}`;
     const days = Math.floor((facts.now.getTime() - Date.parse(last.created)) / dayMs);
     if (days < overdueDays) return ok(evidence);
-    return warning(`${evidence}, ${days} days old`, 'run xcatha-setup backup on the active node to see why it fails');
+    return warning(
+      `${evidence}, ${days} days old`,
+      remedy`to see why it fails, run on the active node: ${{ command: 'xcatha-setup backup DIR' }}`,
+    );
   }),
 ];

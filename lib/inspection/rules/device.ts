@@ -1,6 +1,7 @@
 import { isDeviceTag, linkOfTag } from '../../cluster/configuration/device-tag';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { type Cib, filesystemResources, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { NotApplicable } from '../fact';
@@ -18,7 +19,7 @@ function deviceFinding(resource: XmlElement): Finding {
   if (!tagged) return ok(`${resource.attributes.id} mounts ${valuesOf(resource, 'instance_attributes').device}`);
   return problem(
     `${tagged.text}, so its next start fails`,
-    `${tagged.command}, which restarts the management node; where that runs and was set up with --device, running xcatha-setup again does the same`,
+    remedy`this restarts the management node: ${{ command: tagged.command }}; where that runs and was set up with --device, running xcatha-setup again does the same`,
   );
 }
 
@@ -46,6 +47,6 @@ export function unsafeRepairProblem(cib: Cib, activeOn: string | undefined): Fin
   if (!tagged) return undefined;
   return problem(
     `${tagged.text}, and the management node does not run`,
-    `unmount the disk wherever it was mounted by hand, then run ${tagged.command}`,
+    remedy`unmount the disk wherever it was mounted by hand, then run ${{ command: tagged.command }}`,
   );
 }

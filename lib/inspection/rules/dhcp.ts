@@ -1,4 +1,5 @@
 import { type Finding, mergeFindings, ok, warning } from '../../findings/finding';
+import type { Remedy } from '../../findings/remedy';
 import { wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
 import { commandText } from '../../xcat/references/change';
 import { enabledRows } from '../../xcat/references/rows';
@@ -58,8 +59,8 @@ export function interfaceFindings(facts: Facts, reported: readonly (string | und
     });
 }
 
-function command(wrong: AttributeChange): string {
-  return `${commandText(wrong)}, or ${setUpAgain}`;
+function command(wrong: AttributeChange): Remedy {
+  return [{ command: commandText(wrong) }, `or ${setUpAgain}`];
 }
 
 /** `missing`: the package of Kea's DDNS server, where xCAT needs it. */

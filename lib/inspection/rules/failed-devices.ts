@@ -1,6 +1,6 @@
 import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
-import { remedy, remedyText } from '../../findings/remedy';
+import { remedy } from '../../findings/remedy';
 import { attributesOfNode, fencingState } from '../../pacemaker/cib';
 import { type Device, mayFence, readDevices } from '../../pacemaker/fencing/devices';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
@@ -36,8 +36,7 @@ export function failedDeviceFinding({ clusterNodes }: Cluster, device: Device, f
   const { id, params } = device;
   const targets = clusterNodes.filter((node) => node !== failure.node && mayFence(device, node));
   const subject = targets.length > 0 ? `fencing of ${listText(targets)}` : 'fencing';
-  // As text, because an earlier release on the other node has another pcs command for this action.
-  const edit = `; if its password has changed, enter the new one with ${remedyText({ edit: id })}`;
+  const edit = remedy`if its password has changed, enter the new one with ${{ edit: id }}`;
   return problem(
     `${subject} may fail (${failedText(failure)})`,
     remedy`repair the device or its network, then ${{ cleanup: id }}${(params.password ?? params.passwd) ? edit : ''}`,

@@ -1,4 +1,4 @@
-import { type Finding, isProblem, problem, warning } from '../../findings/finding';
+import { type Finding, isProblem, problem, unknown, warning } from '../../findings/finding';
 import {
   type CrmHandler,
   callsFenceHandler,
@@ -24,7 +24,7 @@ export function promotionObstacles(site: Site, node: string): Finding[] {
     const { resource, configuration } = replication;
     if (!('known' in configuration)) {
       const evidence = `the configuration of DRBD ${resource} cannot be read: ${configuration.why}`;
-      return [{ severity: 'unknown', evidence, remedy: `drbdadm dump ${resource} should show it` }];
+      return [unknown(evidence, { command: `drbdadm dump ${resource}` })];
     }
     if (!callsFenceHandler(configuration.known.options)) return [];
     return handlerFindings(site, replication, configuration.known, node).filter(isProblem);

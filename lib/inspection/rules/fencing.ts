@@ -71,7 +71,7 @@ export const fencingChecks: readonly Check[] = [
       unusedDevices(fencing, node).map((device) =>
         warning(
           `${device.id} is in no fencing level of ${node}`,
-          `Pacemaker never uses it: ${levelAdvice(fencing, node, device)}`,
+          remedy`Pacemaker never uses it: ${levelAdvice(fencing, node, device)}`,
         ),
       ),
     );
@@ -142,8 +142,7 @@ export const fencingChecks: readonly Check[] = [
       (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
     );
     const bad = latest.filter(({ status }) => status !== 'success');
-    const forget =
-      'check the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: stonith_admin --cleanup --history NODE';
+    const forget = remedy`check the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: ${{ command: 'stonith_admin --cleanup --history NODE' }}`;
     return mergeFindings(
       ok(latest.map((event) => `${event.target}: ${event.action} ${eventTimeText(event)}`).join('; ') || 'none'),
       ...failed,
@@ -183,7 +182,7 @@ function powerLossNote(fencing: Fencing, nodes: readonly string[]): Finding | un
   if (exposed.length === 0) return undefined;
   return ok(
     `only a BMC fences ${listText(exposed)}, so nothing fails over when a host loses power together with its BMC`,
-    'to cover that, add a PDU (xcatha-setup --fence all=AGENT:…) or an SBD disk (xcatha-setup --sbd)',
+    'to cover that, add a PDU or an SBD disk: run xcatha-setup again with --fence all=AGENT:… or --sbd',
   );
 }
 
@@ -211,12 +210,12 @@ function staleAddressFinding({ devices }: Fencing, { settings }: Facts): Finding
     ({ kind, params: { ip } }) => kind === 'arbiter' && ip && !virtual.includes(canonicalIp(ip)),
   );
   if (stale.length === 0) return undefined;
-  const commands = stale.map(
-    ({ id }) => `crm_resource --resource ${id} --set-parameter ip --parameter-value ${settings.ip}`,
-  );
+  const commands = stale.map(({ id }) => ({
+    command: `crm_resource --resource ${id} --set-parameter ip --parameter-value ${settings.ip}`,
+  }));
   return problem(
     `${listText(stale.map(({ id, params }) => `${id} has ip=${params.ip}`))}, but the virtual address is ${settings.ip}`,
-    `when the two nodes lose each other, both fence at once: ${commands.join(' and ')}`,
+    remedy`when the two nodes lose each other, both fence at once: ${commands}`,
   );
 }
 

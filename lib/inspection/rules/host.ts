@@ -1,4 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy, undoRun } from '../../findings/remedy';
 import { type SelinuxState, selinuxConfig } from '../../host/selinux';
 import { bytesText } from '../../host/storage/directory';
 import { packageName } from '../../xcat/distribution';
@@ -20,10 +21,10 @@ export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Findin
     return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then check again');
   }
   if (valueOrSkip(removing)) {
-    return problem('a removal on this node was interrupted', 'run xcatha-setup remove again');
+    return problem('a removal on this node was interrupted', remedy`finish it: ${{ command: 'xcatha-setup remove' }}`);
   }
   if (!valueOrSkip(unfinished)) return undefined;
-  const advice = 'run it again to continue, or undo it: xcatha-setup rollback';
+  const advice = remedy`run it again to continue, or undo it: ${undoRun}`;
   return problem('a run of xcatha-setup on this node was interrupted', advice);
 }
 
@@ -64,7 +65,10 @@ export const hostChecks: readonly Check[] = [
     const { synchronised } = valueOrSkip(time);
     if (synchronised === undefined) throw new NotApplicable('timedatectl does not say whether the clock is kept');
     if (synchronised) return ok('NTPSynchronized=yes');
-    return warning('the kernel says that the clock is not synchronised', 'check the time service: chronyc tracking');
+    return warning(
+      'the kernel says that the clock is not synchronised',
+      remedy`check the time service: ${{ command: 'chronyc tracking' }}`,
+    );
   }),
   check('room-here', 'the file systems of this node have free space', ({ room }) => {
     const places = valueOrSkip(room);
@@ -78,7 +82,7 @@ export const hostChecks: readonly Check[] = [
     const run = places.find(({ path, freeBytes }) => path === '/run' && freeBytes < runBytes);
     if (run) {
       const need = bytesText(runBytes);
-      const advice = `the management node could not start here, systemd needs ${need}: du -x /run shows what fills it`;
+      const advice = remedy`the management node could not start here, systemd needs ${need}; see what fills it: ${{ command: 'du -x /run' }}`;
       return problem(text(run), advice);
     }
     const low = places.flatMap((place) => {

@@ -3,7 +3,7 @@ import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountCommand } from '../../cluster/configuration/storage';
 import type { PeerMount } from '../../cluster/state/storage';
 import { type Finding, problem } from '../../findings/finding';
-import { type Command, guarded, remedy } from '../../findings/remedy';
+import { type Command, guarded, type Remedy, remedy } from '../../findings/remedy';
 import { blockNumbers } from '../../host/storage/block-device';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
 import { type PackageNames, packageName } from '../../xcat/distribution';
@@ -87,10 +87,10 @@ function deviceProblem(device: string, { source, mountPoint, device: mounted }: 
   );
 }
 
-/** How to move the mount before the set-up of the next node; undefined if both nodes may mount it at once. */
-export function remountAdvice(filesystem: FileSystemRequest, directory: string): string | undefined {
-  if (isNfs(filesystem.type)) return undefined;
-  return `before that, umount ${directory} here, and run there:\n  ${mountByHand(filesystem, directory).command}`;
+/** How to move the mount before the set-up of the next node; nothing if both nodes may mount it at once. */
+export function remountAdvice(filesystem: FileSystemRequest, directory: string): Remedy {
+  if (isNfs(filesystem.type)) return [];
+  return remedy`before that, run here: ${{ command: `umount ${directory}` }}; and there: ${mountByHand(filesystem, directory)}`;
 }
 
 /** A second mount would corrupt the file system. */

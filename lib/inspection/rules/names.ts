@@ -96,7 +96,7 @@ export function resolverFinding(ip: string, obstacle: ResolverObstacle | undefin
   if ('override' in obstacle) {
     return warning(
       `${obstacle.override} sets rc-manager, so NetworkManager overwrites /etc/resolv.conf while this node is active`,
-      'remove that line, then run nmcli general reload conf',
+      remedy`remove that line, then run ${{ command: 'nmcli general reload conf' }}`,
     );
   }
   const advice = keeperAdvice[obstacle.keeper]?.(ip) ?? `make it list ${ip} first`;

@@ -1,6 +1,7 @@
 import { databaseName } from '../../database/provision';
 import { provisionFor } from '../../database/provisions';
 import { type Finding, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { addressesOfName } from '../../host/names/name-service';
 import type { HeldAddress } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
@@ -35,10 +36,10 @@ export function leftBehindProblem(
   const begin =
     from === undefined
       ? 'give another, empty directory'
-      : `undo the set-up (xcatha-setup remove on ${from}), empty ${directory} and begin here`;
+      : remedy`undo the set-up, on ${from}: ${{ command: 'xcatha-setup remove' }}; then empty ${directory} and begin here`;
   return problem(
     here,
-    `if this node's is the right one, ${begin}; if it is not needed, join with --give-up-own-data (it stays on this node's disk, unused)`,
+    remedy`if this node's is the right one, ${begin}; if it is not needed, join with --give-up-own-data (it stays on this node's disk, unused)`,
   );
 }
 

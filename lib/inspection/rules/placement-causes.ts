@@ -5,7 +5,7 @@ import { moveConstraints } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
-import { type Remedy, remedy } from '../../findings/remedy';
+import { type Remedy, remedy, showFailures } from '../../findings/remedy';
 import { ReturnCode } from '../../ocf/return-codes';
 import {
   attributesOfNode,
@@ -73,10 +73,12 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
 export function probeFinding(cib: Cib, name: string, resources = essentialIds(cib)): Finding | undefined {
   const ids = bannedByProbe(cib, name, resources);
   if (ids.length === 0) return undefined;
-  const foreign = ids.filter((id) => !isOwn(cib, id)).map((id) => `; crm_resource --refresh --resource ${id}`);
+  const foreign = ids
+    .filter((id) => !isOwn(cib, id))
+    .map((id) => ({ command: `crm_resource --refresh --resource ${id}` }));
   return problem(
     `${name} cannot take over, because the last probe there found ${listText(ids)} "not installed"`,
-    `install what is missing, then run xcatha-setup on ${name}, which has the cluster probe again${foreign.join('')}`,
+    remedy`install what is missing, then run xcatha-setup on ${name}, which has the cluster probe again${foreign.length > 0 ? ', and run' : ''} ${foreign}`,
   );
 }
 
@@ -99,7 +101,7 @@ function metaAttributes(cib: Cib): Suspect[] {
       const suspect = (state: string, repair: Remedy): Suspect[] => {
         const finding = problem(
           id === undefined ? `rsc_defaults has ${name}=${value}` : `${id} ${state} (${name}=${value})`,
-          remedy`when the work is done, ${id === undefined ? `crm_attribute --type rsc_defaults --name ${name} --delete` : repair}`,
+          remedy`when the work is done, ${id === undefined ? { command: `crm_attribute --type rsc_defaults --name ${name} --delete` } : repair}`,
         );
         return [{ elements: [pair], finding }];
       };
@@ -122,7 +124,7 @@ function properties(cib: Cib, node: string): Suspect[] {
     ],
     'placement-strategy': [
       `${node} lacks the capacity for the management node`,
-      'crm_simulate --live-check --show-utilization shows what is needed',
+      remedy`see what is needed: ${{ command: 'crm_simulate --live-check --show-utilization' }}`,
     ],
     'symmetric-cluster': [
       `no location constraint allows all resources of the management node on ${node}`,
@@ -190,7 +192,7 @@ function locationText(cib: Cib, constraint: XmlElement, node: string): string {
 function locationAdvice(constraint: XmlElement, node: string): Remedy {
   const { id = '' } = constraint.attributes;
   if (testedAttributes(constraint).length > 0)
-    return `crm_mon -1A shows the attributes: repair what sets them on ${node}`;
+    return remedy`the attributes are wrong; repair what sets them on ${node}; to see them: ${{ command: 'crm_mon -1A' }}`;
   return remedy`unless that is intended, ${{ deleteConstraint: id }}`;
 }
 
@@ -209,7 +211,7 @@ function ties(cib: Cib, node: string): Suspect[] {
     const named = [...namedResources(constraint), ...(ticket ? [`the ticket ${ticket}`] : [])];
     const finding = problem(
       `the constraint ${id} between ${listText(named)} cannot be met on ${node}`,
-      remedy`crm_mon -1rf shows their state; unless that is intended, ${{ deleteConstraint: id }}`,
+      remedy`see their state: ${showFailures}; unless that is intended, ${{ deleteConstraint: id }}`,
     );
     return { elements: [constraint], finding };
   });

@@ -34,8 +34,7 @@ export function isReplaced(place: Omit<RemovalState, 'directory'>): boolean {
   return place.copiedBack === set || !registered || runsOnIt;
 }
 
-export const lostStorageAdvice =
-  'if the storage is lost, run xcatha-setup restore with a backup, or give up its data with xcatha-setup remove --without-storage';
+export const lostStorageAdvice = remedy`if the storage is lost, run xcatha-setup restore with a backup, or give up its data with ${{ command: 'xcatha-setup remove --without-storage' }}`;
 
 /** Why the data must not be given up. `active`: the node on which all resources run. */
 export function abandonProblem(active: string | undefined): Finding | undefined {
@@ -58,7 +57,7 @@ export function removalProblem(place: RemovalState): Finding | undefined {
   if (found === undefined && (registered || copyingBack) && !isElsewhere) {
     if (place.peerMount) return peerMountProblem(directory, place.peerMount, node);
     const start = registered ? remedy`the management node here: ${{ start: groupId }}` : 'its resource here';
-    const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start ${start}, else mount it (findmnt --target ${directory} shows what is there now), and run it again; ${lostStorageAdvice}`;
+    const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start ${start}, else mount it, and run this again; to see what is there now: ${{ command: `findmnt --target ${directory}` }}; ${lostStorageAdvice}`;
     return problem(`${directory} holds no data set, and that of this node, ${set}, should be there`, advice);
   }
   if (!registered) return undefined;

@@ -1,8 +1,8 @@
 import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../../cluster/state/drbd';
 import { bans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/situation';
-import { type Finding, listText, mergeFindings, problem } from '../../findings/finding';
-import { guarded, remedy } from '../../findings/remedy';
+import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
+import { guarded, remedy, showFailures } from '../../findings/remedy';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
@@ -82,7 +82,7 @@ function judgeCopy(cluster: Cluster, replication: Replication, node: string): Fi
   const { resource, clone, state } = replication;
   if (!('known' in state)) {
     const evidence = `the state of DRBD ${resource} cannot be read: ${state.why}`;
-    return { severity: 'unknown', evidence, remedy: `drbdadm status ${resource} should show it` };
+    return unknown(evidence, { command: `drbdadm status ${resource}` });
   }
   if (state.known?.suspended) return suspendedFinding(resource, cluster.node, state.known.suspended);
   const stopped = clone && stoppedFinding(cluster, clone, node);
@@ -90,7 +90,7 @@ function judgeCopy(cluster: Cluster, replication: Replication, node: string): Fi
   if (!state.known) {
     return problem(
       `DRBD ${resource} is down on ${cluster.node}`,
-      clone ? 'Pacemaker starts it while the node is online' : 'start it there with drbdadm up',
+      clone ? 'Pacemaker starts it while the node is online' : 'bring it up there with drbdadm',
     );
   }
   const link = linkTo(cluster, replication, node);
@@ -111,7 +111,7 @@ function suspendedFinding(resource: string, node: string, reason: string): Findi
   // The command also ends a wait for fencing, after which both copies could be written to.
   const isByHand = `drbdadm status ${resource} | grep -qE 'suspended:user( |$)'`;
   const advice = reason.includes('fencing')
-    ? "DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages (journalctl -g crm-fence-peer) and stonith_admin --history '*' --verbose"
+    ? remedy`DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages and the fencing history: ${{ command: 'journalctl -g crm-fence-peer' }} ${{ command: "stonith_admin --history '*' --verbose" }}`
     : reason === 'user'
       ? remedy`when the work is done, on ${node}: ${guarded(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`
       : 'restore the connection to a node with current data';
@@ -127,7 +127,7 @@ function stoppedFinding(cluster: Cluster, clone: DrbdClone, node: string): Findi
   if (!isAvailable(cluster, node)) return problem(evidence, `bring ${node} back online`);
   return problem(
     evidence,
-    remedy`unless it is about to start, crm_mon -1rf says why; fix that, then ${{ cleanup: clone.id }}`,
+    remedy`unless it is about to start, see why: ${showFailures}; fix that, then ${{ cleanup: clone.id }}`,
   );
 }
 
@@ -135,12 +135,12 @@ function linkFinding({ node }: Cluster, resource: string, link: DrbdPeer | undef
   if (link && link.connection !== 'StandAlone') {
     return problem(
       `DRBD ${resource} is disconnected`,
-      `check the replication network, and drbdadm status ${resource} on the other node; if that shows StandAlone, see "Split brain" in ${drbdGuide}`,
+      remedy`check the replication network, and run on the other node: ${{ command: `drbdadm status ${resource}` }}; if that shows StandAlone, see "Split brain" in ${drbdGuide}`,
     );
   }
   return problem(
     `DRBD ${resource} is StandAlone on ${node}, as after a split brain or drbdadm disconnect`,
-    `run drbdadm connect ${resource} there; if it stays disconnected, see "Split brain" in ${drbdGuide}`,
+    remedy`run there: ${{ command: `drbdadm connect ${resource}` }}; if it stays disconnected, see "Split brain" in ${drbdGuide}`,
   );
 }
 
@@ -151,7 +151,7 @@ function diskFinding(resource: string, { node, disk }: DrbdCopy, link: DrbdPeer 
     return problem(
       `DRBD ${resource} is synchronising to ${node}, ${link.percent}% done${isPaused ? ', paused' : ''}`,
       isPaused
-        ? `drbdadm status ${resource} shows why; drbdadm resume-sync ${resource} ends a pause made by hand`
+        ? remedy`see why: ${{ command: `drbdadm status ${resource}` }}; to end a pause made by hand: ${{ command: `drbdadm resume-sync ${resource}` }}`
         : 'wait until it has finished',
     );
   }

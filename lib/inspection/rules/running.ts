@@ -1,7 +1,7 @@
 import { groupFailures } from '../../cluster/state/failures';
 import { failedText, isStarted, whyUnknown } from '../../cluster/state/situation';
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { remedy, showFailures } from '../../findings/remedy';
 import { NotApplicable } from '../fact';
 import { type Check, check, isGroupInTransition, obstaclesFor, registeredCluster, storageOrSkip } from '../questions';
 import { cleanupWithStorage } from './placement-causes';
@@ -30,7 +30,7 @@ export const runningChecks: readonly Check[] = [
     const cleanup = cleanupWithStorage(cluster.cib, [...missing, ...failed]);
     return problem(
       places.join(', '),
-      remedy`the management node is incomplete: crm_mon -1rf says why; ${cleanup} tries again`,
+      remedy`the management node is incomplete; see why: ${showFailures}; to try again: ${cleanup}`,
     );
   }),
   check('group-failures', 'no action of a resource has failed', (facts) => {

@@ -1,4 +1,5 @@
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import { commandText, groupedBy } from '../../xcat/references/change';
 import { bypassingNetworks } from '../../xcat/references/service-nodes';
 import { xcatmasterKeyword } from '../../xcat/tables';
@@ -24,7 +25,7 @@ function answersFinding(facts: Facts): Finding {
   const range = namesOf(failed).join(',');
   return warning(
     faults.map(([fault, nodes]) => `${sampleText(namesOf(nodes))}: ${fault}`).join('; '),
-    `check that each is up and has a virtual address as xcatmaster, then run updatenode ${range} -P servicenode and xdsh ${range} "systemctl restart xcatd"`,
+    remedy`check that each is up and has a virtual address as xcatmaster, then run ${{ command: `updatenode ${range} -P servicenode` }} ${{ command: `xdsh ${range} "systemctl restart xcatd"` }}`,
   );
 }
 
@@ -40,7 +41,7 @@ function tftpFindings(facts: Facts): Finding[] {
     });
     return warning(
       `networks ${object}: tftpserver is ${found}, so service nodes send their nodes to the management node for boot files`,
-      `an earlier xcatha-setup may have set that: run ${command}, and restart xcatd on the service nodes; if it is intended, set tftpserver=${found} on those nodes`,
+      remedy`an earlier xcatha-setup may have set that: run ${{ command }}, and restart xcatd on the service nodes; if it is intended, set tftpserver=${found} on those nodes`,
     );
   });
 }

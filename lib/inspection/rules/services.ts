@@ -1,4 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy, savingFirst } from '../../findings/remedy';
 import { isNfs } from '../../host/storage/mounts';
 import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
@@ -22,7 +23,7 @@ export const serviceChecks: readonly Check[] = [
         ? ok(units.map(({ unit }) => unit).join(', '))
         : problem(
             `enabled at boot: ${listText(enabled)}`,
-            `often by an upgrade; they would run beside the management node: systemctl disable ${enabled.join(' ')}`,
+            remedy`often by an upgrade; they would run beside the management node: ${{ command: `systemctl disable ${enabled.join(' ')}` }}`,
           ),
       ...valueOrSkip(facts.starters).managed.flatMap(managedUnitStarters),
     );
@@ -34,14 +35,17 @@ export const serviceChecks: readonly Check[] = [
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       return problem(
         `run outside of the cluster: ${listText(running)}`,
-        `xcatd works here on tables of its own, DHCP and DNS answer wrongly: systemctl stop ${running.join(' ')}`,
+        remedy`xcatd works here on tables of its own, DHCP and DNS answer wrongly: ${{ command: `systemctl stop ${running.join(' ')}` }}`,
       );
     }
     const services = valueOrSkip(facts.services);
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has started none yet');
     const wrong = services.flatMap(({ problem: why }) => why ?? []);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
-    return problem(wrong.join('; '), 'docs/exit-reasons.md, xcat-services; systemctl status of the unit');
+    return problem(
+      wrong.join('; '),
+      'see xcat-services in docs/exit-reasons.md, and the status of the unit in systemd',
+    );
   }),
   check('services-installed', 'this node has the package of each service that the management node runs', (facts) => {
     settingsOrSkip(facts);
@@ -67,7 +71,7 @@ export const serviceChecks: readonly Check[] = [
         ? ok('other writes are flushed within seconds')
         : warning(
             `${flushUnit}.service does not run, so a power cut can lose the files of the last half minute`,
-            `systemctl start ${flushUnit}; journalctl -u ${flushUnit}`,
+            remedy`${{ command: `systemctl start ${flushUnit}` }}; if that fails, see ${{ command: `journalctl -u ${flushUnit}` }}`,
           ),
     );
   }),
@@ -141,7 +145,7 @@ export function namedVariantFinding(units: readonly string[]): Finding | undefin
   if (units.length === 0) return undefined;
   return problem(
     `${listText(units)} is not supported: xCAT and the cluster run BIND as named.service, which needs the same port`,
-    `systemctl disable --now ${units.join(' ')}; if site.bindconf, binddir or bindzones point into the chroot, remove them and run makedns -n, which discards records added by hand`,
+    remedy`${{ command: `systemctl disable --now ${units.join(' ')}` }}; if site.bindconf, binddir or bindzones point into the chroot, remove them; then, on the active node, save the zones in /root and make them anew, without the records added by hand: ${savingFirst('/var/named', 'makedns -n')}`,
   );
 }
 

@@ -1,4 +1,5 @@
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import type { AttachMode } from '../../host/storage/attachment';
 import { type DirectoryFacts, isOpenToAll } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
@@ -50,7 +51,7 @@ export const storageChecks: readonly Check[] = [
       version === '4.0' ? "; or mount with vers=4.1 or later, so that at least xcatha's own files get none" : '';
     return warning(
       `${server} grants delegations: after a crash, the takeover waits for their lease of ${leaseSeconds} s`,
-      `turn them off on the server (Linux: sysctl -w fs.leases-enable=0, and the same in /etc/sysctl.d)${otherwise}`,
+      remedy`turn them off on the server; on Linux, also in /etc/sysctl.d: ${{ command: 'sysctl -w fs.leases-enable=0' }}${otherwise}`,
     );
   }),
   check('storage-shared', 'it is storage that the other node can see', (facts) => {
@@ -73,7 +74,7 @@ export function directoryFinding(directory: string, { kind }: DirectoryFacts): F
   return kind === 'absent'
     ? problem(
         `there is no directory ${directory}`,
-        `mount the shared storage first, then make it (mkdir -p ${directory})`,
+        remedy`mount the shared storage first, then make it: ${{ command: `mkdir -p ${directory}` }}`,
       )
     : problem(`${directory} is not a directory`, 'use the directory where the shared storage is mounted');
 }

@@ -1,8 +1,8 @@
 import { pingId } from '../../cluster/configuration/model';
 import { fencingGap } from '../../cluster/fencing/gaps';
 import { isStarted, type ResourceStatus } from '../../cluster/state/situation';
-import { type Finding, listText, problem } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { type Finding, listText, problem, unknown } from '../../findings/finding';
+import { remedy, showFailures } from '../../findings/remedy';
 import type { CrmHandler } from '../../host/storage/drbd-configuration';
 import {
   attributesOfNode,
@@ -53,7 +53,7 @@ export function votesFinding(
   if (!votes) {
     if (!hasQuorumDevice(corosync)) return quorumFinding(cib, corosync, handlers);
     const evidence = 'it is not known whether the quorum device votes';
-    return { severity: 'unknown', evidence, remedy: 'corosync-quorumtool -s should show it' };
+    return unknown(evidence, { command: 'corosync-quorumtool -s' });
   }
   const lostId = situation.nodes.find(({ name }) => name === node)?.id ?? '';
   if (keepsQuorumWithout(votes, lostId, corosync)) return undefined;
@@ -65,10 +65,15 @@ export function votesFinding(
     return problem(`${evidence}, because the quorum device does not vote`, advice);
   }
   if ((votes.deviceVotes > 0 || hasQuorumDevice(corosync)) && survivors.every(({ device }) => device === 'absent'))
-    return problem(`${evidence}, because corosync-qdevice does not run there`, 'systemctl start corosync-qdevice');
+    return problem(`${evidence}, because corosync-qdevice does not run there`, {
+      command: 'systemctl start corosync-qdevice',
+    });
   if (situation.nodes.length === 2 && votes.expected === 2)
     return problem(`${evidence}, because two_node is not in effect`, addTwoNode);
-  return problem(evidence, 'corosync-quorumtool -s shows the votes: bring the missing nodes back');
+  return problem(
+    evidence,
+    remedy`bring the missing nodes back; this shows the votes: ${{ command: 'corosync-quorumtool -s' }}`,
+  );
 }
 
 /** Why the other nodes could not, or might not, fence the lost one. `after` holds the resources as the scheduler would place them, if that is known. */
@@ -119,7 +124,7 @@ function deviceFault(
     return problem(evidence, { deleteConstraint: ids.join(' ') });
   }
   if (after && !after.some((one) => isInstance(one) && isStarted(one))) {
-    const advice = remedy`crm_mon -1rf and crm_simulate --live-check --show-scores show why; after a failure, ${{ cleanup: id }}`;
+    const advice = remedy`see why: ${showFailures} ${{ command: 'crm_simulate --live-check --show-scores' }}; after a failure, ${{ cleanup: id }}`;
     return problem(`fencing of ${lost} may fail: ${id} would be stopped on ${listText(survivors)}`, advice);
   }
   const reachesNothing = (node: string) =>

@@ -83,14 +83,14 @@ function placementObstacles(outcome: Fact<SimulationResult>, node: string): Obst
   const id = 'group-nodes';
   if (!('known' in outcome)) {
     const evidence = `it is not known whether the cluster would start ${groupId} on ${node}: ${outcome.why}`;
-    const advice = 'crm_verify --live-check --verbose shows errors in the configuration';
+    const advice = remedy`look for errors in the configuration: ${{ command: 'crm_verify --live-check --verbose' }}`;
     return [{ id, severity: 'unknown', evidence, remedy: advice, isOverridable: true }];
   }
   const { missing, causes, leavesAgain } = outcome.known;
   if (missing.length === 0) return [];
   const unexplained = problem(
     `the cluster would not run ${listText(missing)} on ${node}`,
-    'crm_simulate --live-check --show-scores shows the scores',
+    remedy`see the scores: ${{ command: 'crm_simulate --live-check --show-scores' }}`,
   );
   return (causes.length > 0 ? causes : [unexplained]).map((cause) =>
     leavesAgain ? { id, ...headed('it would move away again at once', cause), isOverridable: true } : { id, ...cause },
@@ -203,7 +203,7 @@ export function nodeFinding(name: string, node: NodeStatus | undefined): Finding
     );
   }
   if (node?.unclean) {
-    const advice = `no takeover before fencing succeeds: check the fencing devices (stonith_admin --history '*' --verbose)`;
+    const advice = remedy`no takeover before fencing succeeds: check the fencing devices: ${{ command: "stonith_admin --history '*' --verbose" }}`;
     return problem(
       `${name} has failed and is not yet fenced`,
       node.online ? advice : remedy`${advice}, or, if ${confirm}`,

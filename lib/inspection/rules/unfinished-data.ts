@@ -1,6 +1,6 @@
 import { stoppedOnPurpose, waitsForLastNode } from '../../cluster/state/group';
 import { type Finding, listText, problem } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { remedy, undoRun } from '../../findings/remedy';
 import { valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { type Facts, isMountedElsewhere } from '../questions';
@@ -20,7 +20,7 @@ export function unfinishedData(cluster: Cluster, facts: DataFacts): Finding | un
   if (node === undefined) return undefined;
   return problem(
     `the set-up or restore on ${node} has not finished the data set, so the cluster cannot start it`,
-    `unless it is still running, run the same command there again to continue, or undo it: xcatha-setup rollback`,
+    remedy`unless it is still running, run the same command there again to continue, or undo it: ${undoRun}`,
   );
 }
 
@@ -33,7 +33,7 @@ export function lastNodeFinding({ cib, clusterNodes, node }: Cluster, facts: Dat
   const missing = listText(facts.role === 'plain' ? [node] : others);
   return problem(
     'the management node stays stopped until the last node is set up',
-    `move the storage to ${missing} and run xcatha-setup there; to start without it, run xcatha-setup --serve-at-once on a node that is set up and has the storage`,
+    remedy`move the storage to ${missing} and run xcatha-setup there; to start without it, run on a node that is set up and has the storage: ${{ command: 'xcatha-setup --serve-at-once' }}`,
   );
 }
 
@@ -46,8 +46,7 @@ export function startObstacles(cluster: Cluster, facts: DataFacts): Finding[] {
   if (unfinished) return [...obstacles.filter(({ id }) => id !== 'group-stopped'), unfinished];
   if (valueIfKnown(facts.storage)?.manifest) return obstacles;
   // A restore on another node has no manifest at first, and this node may not see the storage at all.
-  const wayOn =
-    'if a restore was interrupted on another node, continue it there, or undo it with xcatha-setup rollback';
+  const wayOn = remedy`if a restore was interrupted on another node, continue it there, or undo it with ${undoRun}`;
   const isEmpty = valueIfKnown(facts.storage) !== undefined && !isMountedElsewhere(facts);
   return obstacles.map((obstacle) => {
     if (obstacle.id !== 'group-stopped') return obstacle;

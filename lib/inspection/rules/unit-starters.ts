@@ -1,4 +1,5 @@
 import { type Finding, listText, problem } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import type { Starters } from '../../host/programs/unit-starters';
 
 // Only the cluster may start its units. Anything else would run them on the passive node, or cancel a stop and get the node fenced.
@@ -9,7 +10,7 @@ export function foreignStarters({ name, others }: Pick<Starters, 'name' | 'other
   return [
     problem(
       `${name} can be started outside the cluster by ${listText(others)}`,
-      'turn that off (systemctl disable --now), or remove the dependency and run systemctl daemon-reload; a service that needs it can be added with --unit',
+      remedy`stop and disable that, or remove the dependency and run ${{ command: 'systemctl daemon-reload' }}; a service that needs it can be added with --unit`,
     ),
   ];
 }

@@ -1,5 +1,5 @@
-import { listText, ok, sampleText, warning } from '../../findings/finding';
-import { onlyWhileActive, remedy } from '../../findings/remedy';
+import { listed, listText, ok, warning } from '../../findings/finding';
+import { remedy, savingFirst } from '../../findings/remedy';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Check, check, requireActive, settingsOrSkip } from '../questions';
 
@@ -10,8 +10,6 @@ const reinstallCommands = {
   unknown: 'reinstall',
 } as const;
 
-const shownFiles = 3;
-
 /** What an upgrade of xCAT or of the database server leaves to do. */
 export const upgradeChecks: readonly Check[] = [
   check('upgrade-files', "the files in /install and /tftpboot are not older than xCAT's packages", (facts) => {
@@ -20,11 +18,10 @@ export const upgradeChecks: readonly Check[] = [
     if (outdated.length === 0) return ok(`${total} files are current, or were edited later`);
     const packages = [...new Set(outdated.map((file) => file.package))];
     const paths = outdated.map(({ path }) => path);
-    const save = 'cp -aH /install/postscripts "$(mktemp -d /root/xcat-before.XXXXXX)"';
-    const reinstall = onlyWhileActive(`${save} && ${reinstallCommands[family]} ${packages.join(' ')}`);
+    const reinstall = savingFirst('/install/postscripts', `${reinstallCommands[family]} ${packages.join(' ')}`);
     return warning(
-      `older than the installed ${listText(packages)}: ${sampleText(paths, shownFiles)}`,
-      remedy`save any that you have edited outside /install/postscripts, then run on this node: ${reinstall}; if you use discovery, also mknb ARCH`,
+      listed(`older than the installed ${listText(packages)}`, paths),
+      remedy`save any that you have edited outside /install/postscripts, then run on this node: ${reinstall}; if you use discovery, also ${{ command: 'mknb ARCH' }}`,
     );
   }),
   check('upgrade-database', "MariaDB's system tables have the version of the server", (facts) => {

@@ -70,7 +70,10 @@ export const networkChecks: readonly Check[] = [
     if (ssh.state === 'no-nft') return warning(ownKeyAt(addresses), `install nftables, then ${setUp}`);
     if (ssh.state === 'stopped') {
       const evidence = `${sshSocket} or its nftables rule is gone: ${ownKeyAt(addresses)}`;
-      return warning(evidence, `systemctl restart ${sshSocket}; if that fails, see journalctl -u ${sshSocket}`);
+      return warning(
+        evidence,
+        remedy`${{ command: `systemctl restart ${sshSocket}` }}; if that fails, see ${{ command: `journalctl -u ${sshSocket}` }}`,
+      );
     }
     if (ssh.state === 'serving' && ssh.hasNoRule)
       throw new NotApplicable(`ssh to ${listText(addresses)} is refused, because sshd's ListenAddress leaves it out`);

@@ -1,5 +1,15 @@
-import { type Finding, listText, mergeFindings, ok, problem, sampleText, warning } from '../../findings/finding';
-import { firstFew } from '../../host/lists';
+import {
+  counted,
+  type Finding,
+  listed,
+  listText,
+  mergeFindings,
+  ok,
+  problem,
+  sampleText,
+  warning,
+} from '../../findings/finding';
+import { remedy, showFailures } from '../../findings/remedy';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
 import { engineOf } from '../../xcat/cfgloc';
@@ -20,14 +30,17 @@ const setUpAgain = 'run xcatha-setup on this node again: it corrects tables and 
 /** Checks of xCAT itself, and of the attributes that must name the virtual address. */
 export const xcatChecks: readonly Check[] = [
   check('xcat-installed', 'xCAT is installed and configured', ({ missingOfXcat, versions }) => {
-    if (missingOfXcat.length > 0)
-      return problem(missingOfXcat.join('; '), 'install the version that the other node has');
+    const [missing] = missingOfXcat;
+    if (missing) return { ...missing, remedy: [missing.remedy ?? [], 'use the version that the other node has'] };
     return ok('known' in versions ? `version ${versions.known.xcatVersion}` : versions.why);
   }),
   check('xcatd-answers', 'xcatd answers, on the right database', (facts) => {
     requireActive(facts);
     if (!('known' in facts.xcatd))
-      return problem(facts.xcatd.why, 'docs/exit-reasons.md, xcat-services; crm_mon -1rf says what the cluster does');
+      return problem(
+        facts.xcatd.why,
+        remedy`docs/exit-reasons.md explains xcat-services; see what the cluster does: ${showFailures}`,
+      );
     const { engine, host } = facts.xcatd.known;
     const { database } = settingsOrSkip(facts);
     if (engineOf(engine) === database) return flowControlFinding(facts) ?? ok(`${engine}${host ? ` at ${host}` : ''}`);
@@ -52,8 +65,8 @@ export const xcatChecks: readonly Check[] = [
     requireTables(facts);
     const findings = valueOrSkip(facts.deadAddresses).map(({ ip, namedBy }) =>
       warning(
-        `no host has ${ip}, which is named by ${sampleText(namedBy)}`,
-        `add it with xcatha-setup --extra-vip ${ip},INTERFACE; xcatha-setup retire --extra-vip ${ip} then replaces it everywhere`,
+        listed(`no host has ${ip}, which is named by`, namedBy, ' '),
+        remedy`add it with ${{ command: `xcatha-setup --extra-vip ${ip},INTERFACE` }}; to replace it everywhere then: ${{ command: `xcatha-setup retire --extra-vip ${ip}` }}`,
       ),
     );
     return mergeFindings(ok('none does'), ...findings);
@@ -63,7 +76,7 @@ export const xcatChecks: readonly Check[] = [
     if (domain) return ok(domain);
     return warning(
       'site.domain is not set',
-      'without it there is no DNS of xCAT, and named is left alone: chdef -t site domain=DOMAIN',
+      remedy`without it there is no DNS of xCAT, and named is left alone: ${{ command: 'chdef -t site domain=DOMAIN' }}`,
     );
   }),
   check('policy-trust', 'both nodes and the management node are trusted', (facts) => {
@@ -91,9 +104,10 @@ export function attributesFinding(facts: Facts, only?: (wrong: AttributeChange) 
   if (wrong.length === 0) return ok(`${ip}, where xCAT needs it`);
   const isNeeded = ({ table, attribute }: AttributeChange) =>
     table === 'site' || (table === 'networks' && attribute === 'tftpserver');
-  const byHand = wrong.length > shownRows ? '' : `; for the tables alone: ${wrong.map(commandText).join('; ')}`;
-  const evidence = firstFew(wrong.map(wrongText), shownRows);
-  return (wrong.some(isNeeded) ? problem : warning)(evidence, `${setUpAgain}${byHand}`);
+  const byHand =
+    wrong.length > shownRows ? '' : ['for the tables alone:', ...wrong.map((one) => ({ command: commandText(one) }))];
+  const evidence = counted('attributes name a single host, or none', wrong.map(wrongText));
+  return (wrong.some(isNeeded) ? problem : warning)(evidence, [setUpAgain, byHand]);
 }
 
 function flowControlFinding(facts: Facts): Finding | undefined {
@@ -109,7 +123,7 @@ function uncorrectableFinding(facts: Facts): Finding | undefined {
   const found = uncorrectable(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   if (found.length === 0) return undefined;
   return warning(
-    `${firstFew(found, shownRows)}, in a network without a virtual address`,
+    `${sampleText(found, shownRows)}, in a network without a virtual address`,
     'add one: run xcatha-setup on this node again, with --extra-vip',
   );
 }
@@ -118,7 +132,7 @@ function oneHostFinding(facts: Facts): Finding | undefined {
   const placement = valueIfKnown(facts.placement);
   if (!placement) return undefined;
   const found = oneHostSettings(tablesOrSkip(facts), placement, valueOrSkip(facts.addressing).resolved);
-  return found.length === 0 ? undefined : warning(firstFew(found, shownRows), oneHostAdvice);
+  return found.length === 0 ? undefined : warning(counted('settings name a single host', found), oneHostAdvice);
 }
 
 /** Like attributesFinding, for one attribute of the site table. If it is correct, the evidence is its value. */

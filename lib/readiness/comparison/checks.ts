@@ -1,4 +1,5 @@
-import { ageText, type Finding, mergeFindings, ok, warning } from '../../findings/finding';
+import { ageText, type Finding, mergeFindings, ok, reworded, unknown, warning } from '../../findings/finding';
+import { type Remedy, remedy } from '../../findings/remedy';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import { type Check, check, clusterOrSkip, requireFinished } from '../../inspection/questions';
 import { clockToleranceSeconds } from '../../inspection/rules/agreement';
@@ -50,21 +51,20 @@ export function pendingComparison({ own, others }: Comparison, node: string, act
 
 /** Why this node cannot be compared with other nodes that report. */
 export function obstacleFindings(hasKey: boolean, others: readonly Peer[]): Finding[] {
-  const unknown = (why: string, remedy: string): Finding => ({
-    severity: 'unknown',
-    evidence: `the hosts are not compared: ${why}`,
-    remedy,
-  });
+  const obstacle = (why: string, advice: Remedy) => unknown(`the hosts are not compared: ${why}`, advice);
   const found = others.flatMap((peer) => {
     const { node } = peer;
     if (!('obstacle' in peer)) return [];
     if (peer.obstacle === 'other-release')
-      return unknown(`${node} runs another release of xcatha`, 'install the same release on all nodes');
+      return obstacle(`${node} runs another release of xcatha`, 'install the same release on all nodes');
     if (peer.obstacle === 'damaged')
-      return unknown(`the report of ${node} is incomplete`, `see journalctl -u xcatha-compare on ${node}`);
-    return hasKey ? unknown(`${node} has another key, or none`, keyAdvice) : [];
+      return obstacle(
+        `the report of ${node} is incomplete`,
+        remedy`see the log, on ${node}: ${{ command: 'journalctl -u xcatha-compare' }}`,
+      );
+    return hasKey ? obstacle(`${node} has another key, or none`, keyAdvice) : [];
   });
-  return hasKey ? found : [...found, unknown('this node has no key for the reports', keyAdvice)];
+  return hasKey ? found : [...found, obstacle('this node has no key for the reports', keyAdvice)];
 }
 
 /** Adds the age of the other node's report to each finding. A stale report is no proof that the nodes agree. */
@@ -94,16 +94,15 @@ function compareWithEach(
     const past = facts.now.getTime() / 1000 - peer.at;
     const age = Math.abs(past);
     const dated = past < -clockToleranceSeconds ? `dated ${ageText(age)} in the future` : `${ageText(age)} old`;
-    const evidence = `${finding.evidence} (its report is ${dated})`;
-    if (age < staleSeconds || finding.severity === 'warning') return { ...finding, evidence };
+    const aged = reworded(finding, (text) => `${text} (its report is ${dated})`);
+    if (age < staleSeconds || finding.severity === 'warning') return aged;
     return {
       severity: weight === 'note' ? 'skipped' : 'unknown',
-      evidence,
+      evidence: aged.evidence,
       remedy: `run xcatha-setup check on ${peer.node}`,
     };
   });
-  // A verdict has to fit into a node attribute.
-  const details = isForTakeover ? [] : findings.flatMap((one) => one.details ?? []);
+  const details = findings.flatMap((one) => one.details ?? []);
   return { ...mergeFindings(...findings), ...(details.length > 0 && { details }) };
 }
 

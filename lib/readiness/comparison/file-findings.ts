@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
+import { counted, type Finding, mergeFindings, ok, sampleText, unknown, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { contentMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../inspection/fact';
@@ -18,7 +18,7 @@ export interface DetailedFinding extends Finding {
   readonly pending?: readonly string[];
 }
 
-/** How many differences a warning names, and how many each part of the note. */
+/** For how many differences a warning has commands, and how many each part of the note names. */
 const namedLimit = { warning: 8, note: 5 };
 
 /** Where xcatd loads plugins, table definitions and monitoring plugins from. */
@@ -123,7 +123,7 @@ function fromTables(
 }
 
 const notAll = 'not all files were compared';
-const gapAdvice = `if this lasts, see journalctl -u xcatha-compare; share a large tree with --share, or list it in ${ignoreFile}`;
+const gapAdvice = remedy`if this lasts, see ${{ command: 'journalctl -u xcatha-compare' }}; share a large tree with --share, or list it in ${ignoreFile}`;
 
 function filesFinding(
   pair: Pair,
@@ -137,7 +137,7 @@ function filesFinding(
   const gaps = parts.flatMap((part) => part.gaps);
   const pending = parts.flatMap((part) => part.pending);
   const uncompared = [
-    ...gaps.map((gap): Finding => ({ severity: 'unknown', evidence: `${notAll}: ${gap}`, remedy: gapAdvice })),
+    ...gaps.map((gap) => unknown(`${notAll}: ${gap}`, gapAdvice)),
     ...pending.map((why): Finding => ({ severity: 'skipped', evidence: `${notAll}: ${why}` })),
   ];
   const directories = parts.flatMap((part) => part.directories);
@@ -150,7 +150,6 @@ function filesFinding(
     ...differences.map((one) => differenceText(pair, one)),
     ...directories.map((one) => modeText(pair, one)),
   ];
-  const more = texts.length - namedLimit.warning;
   const effects = [
     ...(differences.some(isCured) ? [`while ${activeNode} is active, ${now}`] : []),
     ...(differences.every(isCured) && directories.length === 0 ? [] : [`after a failover, ${afterFailover}`]),
@@ -167,11 +166,8 @@ function filesFinding(
     ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : choices),
     ifIntended,
   ];
-  const found = warning(
-    [...texts.slice(0, namedLimit.warning), ...(more > 0 ? [`and ${more} more`] : [])].join(', '),
-    remedy`${effects.join('; ')}: ${steps}`,
-  );
-  return { ...mergeFindings(found, ...uncompared), pending, ...(more > 0 && { details: texts }) };
+  const found = warning(counted(`files differ from ${other.node}`, texts), [...effects, ...steps]);
+  return { ...mergeFindings(found, ...uncompared), pending };
 }
 
 function modeText({ own, other }: Pair, { name, here, there }: Difference<number>): string {
@@ -222,7 +218,7 @@ export function otherFileFinding(pair: Pair): DetailedFinding {
     `package ${name}: ${here?.[0] ?? 'none'} on ${own.node}, ${there?.[0] ?? 'none'} on ${other.node}`;
   return {
     ...ok(parts.join('; ')),
-    remedy: `copy what the management node needs, and list the rest in ${ignoreFile}; xcatha-setup check --all names each`,
+    remedy: remedy`copy what the management node needs, and list the rest in ${ignoreFile}; to see each: ${{ command: 'xcatha-setup check --all' }}`,
     details: [
       ...differences.map((one) => differenceText(pair, one)),
       ...modes,

@@ -1,5 +1,5 @@
+import type { Message } from '../../findings/finding';
 import { remedyText } from '../../findings/remedy';
-import { findingMessage } from '../../findings/render';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { obstacleFindings } from './checks';
@@ -23,13 +23,13 @@ interface Newcomer {
 }
 
 export interface PlanRemarks {
-  readonly warnings: readonly string[];
-  readonly notes: readonly string[];
+  readonly warnings: readonly Message[];
+  readonly notes: readonly Message[];
 }
 
 /** What the plan says of a new host's jobs, and of its differences from the host that is set up. Changes nothing, and never throws. */
 export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
-  const alone = (...notes: string[]) => ({ warnings: unguardedFindings(ownJobs(host)).map(findingMessage), notes });
+  const alone = (...notes: Message[]) => ({ warnings: unguardedFindings(ownJobs(host)), notes });
   if (!host.isLater) return alone();
   const later = 'run xcatha-setup check after the set-up';
   try {
@@ -39,7 +39,7 @@ export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
     const peers = others.filter((one) => 'listing' in one);
     const peer = peers.find(({ listing }) => listing.isActive) ?? peers[0];
     if (!key || !peer) {
-      const obstacles = obstacleFindings(key !== undefined, others).map(findingMessage);
+      const obstacles = obstacleFindings(key !== undefined, others);
       return obstacles.length > 0 ? alone(...obstacles) : alone(`no other host has listed its files yet: ${later}`);
     }
     const { scope, ignored: ignoredByOthers } = peer.listing;
@@ -50,8 +50,8 @@ export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
     );
     const unread = pair.scope.tables ? [] : [`what xCAT's tables name is not compared yet: ${later}`];
     return {
-      warnings: findings.filter(({ severity }) => severity === 'warning').map(findingMessage),
-      notes: [...findings.filter(({ severity }) => severity !== 'warning').map(findingMessage), ...unread],
+      warnings: findings.filter(({ severity }) => severity === 'warning'),
+      notes: [...findings.filter(({ severity }) => severity !== 'warning'), ...unread],
     };
   } catch (error) {
     return alone(`the hosts could not be compared (${messageOf(error)}): ${later}`);

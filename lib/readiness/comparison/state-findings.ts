@@ -1,4 +1,14 @@
-import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
+import {
+  counted,
+  distinct,
+  type Finding,
+  mergeFindings,
+  ok,
+  sampleText,
+  shownItems,
+  unknown,
+  warning,
+} from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { type Route, routeFinder } from '../../host/network/routes';
 import { NotApplicable } from '../../inspection/fact';
@@ -13,8 +23,6 @@ import { type Edit, omission } from './schedules';
 
 // What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, and jobs.
 
-const namedJobs = 10;
-
 export function forwardingFinding({ own, other, activeNode, isForTakeover, isExempt }: Pair): Finding {
   const isCured = (name: string) => isForTakeover && activeNode === other.node && other.forwarding[name] === '0';
   const texts = Object.keys(own.forwarding)
@@ -22,7 +30,10 @@ export function forwardingFinding({ own, other, activeNode, isForTakeover, isExe
     .map((name) => `${name} is ${own.forwarding[name]} on ${own.node} and ${other.forwarding[name]} on ${other.node}`);
   if (texts.length === 0) return ok(`the same on ${other.node}`);
   const advice = 'compute nodes that route through the management node need it on every node';
-  return warning(texts.join(', '), `${advice}: set it alike in /etc/sysctl.d, then run sysctl --system`);
+  return warning(
+    texts.join(', '),
+    remedy`${advice}: set it alike in /etc/sysctl.d, then run ${{ command: 'sysctl --system' }}`,
+  );
 }
 
 function networksOf({ scope: { tables }, isExempt }: Pair): string[] {
@@ -49,7 +60,7 @@ export function routeFinding(pair: Pair): Finding {
   const areListed = own.routes && other.routes;
   if (networks.length > 0 && !areListed) {
     const evidence = `${own.routes ? other.node : own.node} has more than the limit of ${routeLimit} routes`;
-    return { severity: 'unknown', evidence, remedy: `compare them yourself, and list the networks in ${ignoreFile}` };
+    return unknown(evidence, `compare them yourself, and list the networks in ${ignoreFile}`);
   }
   const [mine, theirs] = [routeFinder(own.routes ?? []), routeFinder(other.routes ?? [])];
   /** `to` is a network of the tables, or an address in `column`. Of an address it only matters whether both hosts have a route to it. */
@@ -65,7 +76,7 @@ export function routeFinding(pair: Pair): Finding {
       to: network,
       text: `${network}${column ? ` (${to} in ${column})` : ''} ${wayText(here)} on ${own.node} and ${wayText(there)} on ${other.node}`,
       step: /^\S+$/.test(specific?.via ?? '')
-        ? `on ${worse}: ip route replace ${specific?.to} via ${specific?.via}`
+        ? { host: worse, command: `ip route replace ${specific?.to} via ${specific?.via}` }
         : `connect ${worse} to ${network}`,
     };
   };
@@ -78,10 +89,18 @@ export function routeFinding(pair: Pair): Finding {
   const found = [...groupedBy([...ofNetworks, ...ofAddresses], ({ to }) => to).values()].flatMap((all) => all[0] ?? []);
   const gap = areListed && scope.tables?.managed ? '' : "; the addresses in xCAT's other tables were not compared";
   if (found.length === 0) return ok(`${networks.length} networks beside those of the virtual addresses${gap}`);
-  const steps = [...new Set(found.map(({ step }) => step))].slice(0, 10).join('; ');
+  const steps = distinct(found.map(({ step }) => step)).slice(0, shownItems);
   return warning(
-    sampleText(found.map(({ text }) => text)),
-    `a failover changes how the nodes there are reached: ${steps}; add it to that host's network configuration too; ${ifIntended}`,
+    counted(
+      'routes differ',
+      found.map(({ text }) => text),
+    ),
+    [
+      'a failover changes how the nodes there are reached',
+      steps,
+      "add it to that host's network configuration too",
+      ifIntended,
+    ],
   );
 }
 
@@ -97,7 +116,7 @@ export function timeFinding(pair: Pair): Finding {
     if (lost.length === 0) return undefined;
     return warning(
       `${serving.node} gives the time to ${sampleText(lost)}, and ${silent.node} does not`,
-      `on ${silent.node}, give chronyd the same allow and local lines, restart it, and see chronyc tracking`,
+      remedy`on ${silent.node}, give chronyd the same allow and local lines, restart it, and see ${{ command: 'chronyc tracking' }}`,
     );
   };
   if (networks.length === 0) throw new NotApplicable("the nodes have not yet asked chronyd about xCAT's networks");
@@ -136,8 +155,8 @@ export function jobFinding({ own, other, isExempt }: Pair): Finding {
     });
   const lone = [...onlyOn(own, other), ...onlyOn(other, own)];
   const found = (some: typeof lone, first: string) => {
-    const steps = some.slice(0, namedJobs).flatMap((one) => one.steps);
-    return warning(sampleText([...new Set(some.map(({ text }) => text))], namedJobs), [first, ...steps, ifIntended]);
+    const steps = some.slice(0, shownItems).flatMap((one) => one.steps);
+    return warning(counted('jobs differ', distinct(some.map(({ text }) => text))), [first, ...steps, ifIntended]);
   };
   const [ofXcat, rest] = [lone.filter(({ isForXcat }) => isForXcat), lone.filter(({ isForXcat }) => !isForXcat)];
   const warnings = [

@@ -96,6 +96,6 @@ async function answerProblem(
   if (answer === 'served' || (await askNameServer(master, domain, deadline))) return undefined;
   return new Failure(
     'site-changed',
-    `named runs, but does not serve ${domain}; after a change of site.domain, run makedns -n`,
+    `named runs, but does not serve ${domain}; after a change of site.domain, its zones must be made anew`,
   );
 }

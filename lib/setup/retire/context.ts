@@ -9,6 +9,8 @@ import {
 } from '../../cluster/state/retired';
 import type { Retirement } from '../../features/feature';
 import { retirables } from '../../features/features';
+import { problem } from '../../findings/finding';
+import { remedy, undoRun } from '../../findings/remedy';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
 import { configuredSettings } from '../../inspection/facts/settings';
 import { storageFacts } from '../../inspection/facts/shared-directory';
@@ -81,10 +83,9 @@ async function requestOf(given: Options, journal: Journal, deadline: Deadline): 
   }
   const { retire: interrupted } = journal.options;
   if (interrupted && (isEmpty || retireCommand(interrupted) === retireCommand(request))) return interrupted;
-  const command = interrupted ? retireCommand(interrupted) : 'that command again';
-  throw new Refusal([
-    `another run was interrupted: run ${command} to continue it, or undo it with xcatha-setup rollback`,
-  ]);
+  const command = interrupted ? { command: retireCommand(interrupted) } : 'that command again';
+  const advice = remedy`to continue it, run ${command}; or undo it with ${undoRun}`;
+  throw new Refusal([problem('another run was interrupted', advice)]);
 }
 
 /** The current data is on the active node, and the cluster must stop and start resources there. @throws Refusal. */
@@ -92,8 +93,8 @@ function requireInControl(cluster: Cluster, isActive: boolean, { unfinished }: J
   const { node, situation } = cluster;
   const active = groupNode(cluster);
   if (!isActive && unfinished) {
-    const advice = 'undo the interrupted run with xcatha-setup rollback, or continue it when this node is active again';
-    throw new Refusal([`the management node no longer runs on ${node}: ${advice}`]);
+    const advice = remedy`undo the interrupted run with ${undoRun}, or continue it when this node is active again`;
+    throw new Refusal([problem(`the management node no longer runs on ${node}`, advice)]);
   }
   if (active !== undefined && active !== node)
     throw new Refusal([`run the same command on the active node, ${active}, and then here again`]);

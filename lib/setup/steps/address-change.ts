@@ -7,7 +7,7 @@ import { clusterSituation } from '../../cluster/state/situation';
 import { provisionFor } from '../../database/provisions';
 import { extraVipDefinition } from '../../features/extra-vips/resources';
 import { stopExtraVips } from '../../features/extra-vips/steps';
-import { listText, sampleText } from '../../findings/finding';
+import { findingText, listed, listText, type Message, sampleText, warning } from '../../findings/finding';
 import { writeConfigFiles } from '../../host/files/config-files';
 import { readLocalFile } from '../../host/files/local-file';
 import { hostsFile, withHostRenamed } from '../../host/names/hosts-file';
@@ -170,14 +170,14 @@ async function obstacleTo(context: SetupContext): Promise<string | undefined> {
   if (stale.length > 0)
     return `the last change of the address is incomplete: first run xcatha-setup on ${listText(stale)}`;
   const others = await register.check({ ...context, address: { ...address, ip: from.ip }, hostname: from.hostname });
-  if (others.state === 'impossible') return others.problems.join('; ');
+  if (others.state === 'impossible') return others.problems.map(findingText).join('; ');
   if (others.state === 'todo' || newShares.length > 0)
     return `the pair has other changes to make: first run xcatha-setup with --vip ${from.ip} --hostname ${from.hostname}`;
   return undefined;
 }
 
 /** Describes what keeps the old address or name. */
-async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise<string[]> {
+async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise<Message[]> {
   const { from, to, directory } = changeOf(context);
   const deadline = Deadline.in(limitMs);
   const exchange = formerReplacements(from, to, site.domain);
@@ -194,11 +194,12 @@ async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise
     (record) => labelOf(record) !== oldName && labelOf(record.replace(/.* /, '')) !== newName,
   );
   const defined = (await readTable('hosts', deadline)).find(({ ip }) => ip === from.ip && ip !== to.ip)?.node;
+  const correction = { command: `chdef ${defined} ip=${to.ip}` };
   return [
-    files.length > 0 && `these files of yours keep naming ${old}: ${sampleText(files)}`,
+    files.length > 0 && listed(`these files of yours keep naming ${old}`, files),
     unsearched.length > 0 && `there was no time to search ${sampleText(unsearched)} for ${old}`,
-    foreign.length > 0 && `these DNS records keep pointing to ${old}: ${sampleText(foreign)}`,
-    defined && `xCAT's node ${defined} keeps ${from.ip}, which makehosts would write: run chdef ${defined} ip=${to.ip}`,
+    foreign.length > 0 && listed(`these DNS records keep pointing to ${old}`, foreign),
+    defined && warning(`xCAT's node ${defined} keeps ${from.ip}, which makehosts would write`, correction),
     `replace ${old} yourself in /etc/xcatha.conf on both nodes, in images, and on other hosts such as DHCP relays, firewalls and name servers; then make a new backup`,
   ].flatMap((text) => text || []);
 }

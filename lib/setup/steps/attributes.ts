@@ -1,5 +1,6 @@
 import { databaseFor } from '../../database/engines';
-import { sampleText } from '../../findings/finding';
+import { type Message, sampleText, warning } from '../../findings/finding';
+import { remedy, savingFirst } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
 import { heldAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/owned-units';
@@ -98,15 +99,14 @@ export async function planAttributes(context: SetupContext, read: TableReader = 
   return { ...state, warnings: warningsOf(found, context) };
 }
 
-function warningsOf(found: References, { mode }: SetupContext): string[] {
+function warningsOf(found: References, { mode }: SetupContext): Message[] {
   const { addressing, tables, changes, oneHost = [] } = found;
   const left = uncorrectable(tables, addressing);
   const changesRunning = (name: string) => mode === 'join' && changes.some(({ attribute }) => attribute === name);
   return [
     changes.some(({ attribute, object, found }) => attribute === 'xcatmaster' && !found && object !== 'all') &&
       'not every node can inherit xcatmaster from the group all: set it for new nodes, or they will boot from a single host',
-    changesRunning('dhcpinterfaces') &&
-      'DHCP keeps serving the networks that it has: for others, run makedhcp -n, which discards edits by hand',
+    changesRunning('dhcpinterfaces') && dhcpWarning,
     changesRunning('dnsinterfaces') && 'site.dnsinterfaces changes: compare listen-on in named.conf with it',
     left.length > 0 && `${sampleText(left)}, in a network without a virtual address: add one with --extra-vip`,
     ...oneHost.map((setting) => `${setting}: ${oneHostAdvice}`),
@@ -119,6 +119,11 @@ function warningsOf(found: References, { mode }: SetupContext): string[] {
       'service nodes lose the database at the old address, and cannot serve their nodes then: run the commands of the plan right afterwards, in their order',
   ].flatMap((text) => text || []);
 }
+
+export const dhcpWarning = warning(
+  'DHCP keeps serving the networks that it has',
+  remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${savingFirst('$(ls -d /etc/dhcp /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
+);
 
 const runningNodesWarning =
   'running nodes keep the old address until they boot: afterwards, update them with the xdsh commands of the plan';

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { runningSiteUnits, stopUnits } from '../../features/units/steps';
+import { problem } from '../../findings/finding';
+import { remedy, undoRun } from '../../findings/remedy';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run, runOk } from '../../host/programs/run';
@@ -291,8 +293,8 @@ async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataMemo>
 function checkCopy({ node, attachments, options }: SetupContext): StepPlan {
   const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && notAttached(attachments).length > 0;
   if (!runsOnOwnData || options.restore) return StepPlan.done('copied by an earlier run');
-  const advice = 'run xcatha-setup rollback, then start again';
-  return StepPlan.impossible(`xCAT has been started on ${node} since its data was copied: ${advice}`);
+  const advice = remedy`run ${undoRun}, then start again`;
+  return StepPlan.impossible(problem(`xCAT has been started on ${node} since its data was copied`, advice));
 }
 
 export function manifestOf({ set, database, versions, attachments }: SetupContext): Manifest {

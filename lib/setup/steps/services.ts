@@ -1,6 +1,7 @@
 import { databaseFor } from '../../database/engines';
 import { pastChanges, siteUnitsToRestore } from '../../features/units/steps';
-import { findingMessage } from '../../findings/render';
+import { type Finding, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
 import {
   changedSinceSaved,
   discardOriginalFiles,
@@ -324,11 +325,12 @@ export const restoreUnits: RemovalStep = {
       commands.length > 0
         ? StepPlan.todo(...commands)
         : StepPlan.done([...new Set([...enabled, ...running])].join(', '));
+    const turnOff = remedy`to turn it off: ${{ command: 'systemctl disable --now xcatd' }}`;
     const warnings = [
       withheld.length > 0 && `left stopped and disabled, because ${whyWithheld(context)}: ${withheld.join(', ')}`,
       isSuperseded(context) &&
         (running.includes(xcatdUnit) || runs(xcatdUnit)) &&
-        `xCAT on ${context.node} has the data from before the set-up; to turn it off: systemctl disable --now xcatd`,
+        warning(`xCAT on ${context.node} has the data from before the set-up`, turnOff),
     ];
     return { ...state, warnings: warnings.flatMap((text) => text || []) };
   },
@@ -436,7 +438,7 @@ async function startStandalone(
 }
 
 /** What could start the units of xcat-services and xcat-db outside the cluster, one sentence each. */
-async function managedUnitProblems({ database, units: all }: SetupContext): Promise<string[]> {
+async function managedUnitProblems({ database, units: all }: SetupContext): Promise<Finding[]> {
   const { managed } = await starterFacts(database, all, Deadline.in(limitMs));
-  return managed.flatMap(managedUnitStarters).map(findingMessage);
+  return managed.flatMap(managedUnitStarters);
 }

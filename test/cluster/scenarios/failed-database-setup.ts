@@ -51,7 +51,7 @@ export async function interruptsOnHungServer(t: Test, site: Site): Promise<void>
     await node.run(['pkill', '-INT', '-x', 'xcatha-setup']);
   };
   const interrupting = interrupt();
-  await t.rejects(site.setUp('mn1'), /done so far: [\s\S]*undo it with xcatha-setup rollback/);
+  await t.rejects(site.setUp('mn1'), /done so far: [\s\S]*undo it with:\n +xcatha-setup rollback/);
   await interrupting;
   t.equal(
     (await node.exec(['pgrep', '-f', 'chtab'])).stdout,

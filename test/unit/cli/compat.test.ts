@@ -238,7 +238,7 @@ function prepared(directory: string): PreparedSetup {
     step,
     finding: step.id === 'vip' ? StepPlan.todo('start xcat-vip') : StepPlan.unneeded(`no ${step.id}`),
   }));
-  return { context: sampleContext(join(directory, 'journal.json')), checked, warnings: [] };
+  return { context: sampleContext(join(directory, 'journal.json')), checked, warnings: [], notes: [] };
 }
 
 test('the JSON plan keeps the former steps hostname and xcat as aliases', async (t) => {

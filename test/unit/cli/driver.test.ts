@@ -116,14 +116,17 @@ function watch(command: ReturnType<typeof start>) {
 test('on a terminal, a silent command names what it waits for, and leaves nothing of that', async (t) => {
   const terminal = watch(start(t, onTerminal('yes')));
   await terminal.shows(/\d s .*: waiting for sh -c /);
-  t.match(await terminal.screen(), /^(driven: warning: .*\n)+( +[\d.]+ s (?!.*waiting for).*\n)+$/);
+  t.match(
+    await terminal.screen(),
+    /^(driven: warning: .*\n( {17}.*\n)*)+( +[\d.]+ s (?!.*waiting for).*\n( {18}(?!.*waiting for).*\n)*)+$/,
+  );
 });
 
 test('with --json the waiting line goes to the terminal, and not into the redirected document', async (t) => {
   const command = start(t, onTerminal('json >../result'));
   const terminal = watch(command);
   await terminal.shows(/\d s waiting for sh -c /);
-  t.match(await terminal.screen(), /^(driven: warning: .*\n)+$/);
+  t.match(await terminal.screen(), /^(driven: warning: .*\n( {17}.*\n)*)+$/);
   t.match(JSON.parse(readFileSync(join(t.testdirName, 'result'), 'utf8')), { error: null });
 });
 
@@ -182,11 +185,16 @@ test('a result that cannot be written is a failure', async (t) => {
 });
 
 for (const [title, line, code, stderr] of [
-  ['a shell that is left behind is told to cd again', 'driven; exit', 0, /of sh \(\d+\), .*cd there again/],
+  ['a shell that is left behind is told to cd again', 'driven; exit', 0, /of\s+sh\s+\(\d+\),\s.*cd\s+there\s+again/s],
   ['a shell that Pacemaker may end is warned', 'driven ended; exit', 0, /of sh \(\d+\), which Pacemaker may end/],
   ['a shell that would make the unmount fail is refused', 'driven obstacle; exit', 2, /of sh \(\d+\), .*cd \/ there/],
   ['a parent that would pass its termination on is refused', 'exec timeout 600 driven ended', 2, /of timeout \(/],
-  ['output to a file on the disk to release is refused', 'exec driven ended >nohup.out', 2, /install\/nohup.out open/],
+  [
+    'output to a file on the disk to release is refused',
+    'exec driven ended >nohup.out',
+    2,
+    /install\/nohup.out\s+open/,
+  ],
   ['a shell in another directory gets no warning', 'cd /; driven obstacle; exit', 0, /^driven: warning: planned\n$/],
 ] as const) {
   test(title, async (t) => {

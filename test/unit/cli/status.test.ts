@@ -252,7 +252,7 @@ test('a ban is not called a move, whether it expires or not, and whatever the gr
 
 test('an interrupted removal is reported with the command that resumes it', async (t) => {
   const interrupted = await report({ removing: { known: true } });
-  t.match(notesOf(interrupted), ['a removal on this node was interrupted: run xcatha-setup remove again']);
+  t.match(notesOf(interrupted), ['a removal on this node was interrupted: finish it: xcatha-setup remove']);
   t.equal(statusCode(interrupted), 1);
   t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'no note while the removal is running');
 });

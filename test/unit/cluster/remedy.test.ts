@@ -1,7 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
+import { describeError } from '../../../lib/cli/errors';
 import { warning } from '../../../lib/findings/finding';
 import { onlyOnNode, remedy, remedyText } from '../../../lib/findings/remedy';
+import { render } from '../../../lib/findings/render';
 import { Refusal } from '../../../lib/runner/refusal';
 import { remedyLines } from '../printed';
 
@@ -31,12 +33,14 @@ test('an action that needs several pcs commands lists them all', async (t) => {
 test('a command line stands alone on its line, also in a refusal, even if it is the only one', async (t) => {
   const advice = remedy`copy it: ${{ command: 'cp a b' }}; then compare`;
   t.strictSame(remedyLines(advice), ['copy it:', '  cp a b', 'then compare']);
-  t.strictSame(new Refusal([warning('b is old', advice)]).problems, [
+  t.strictSame(
+    render(describeError(new Refusal([warning('b is old', advice)])).messages[0]).join('\n'),
     'b is old\n  to do: copy it:\n           cp a b\n         then compare',
-  ]);
-  t.strictSame(new Refusal([warning('b is old', { command: 'cp a b' })]).problems, [
+  );
+  t.strictSame(
+    render(describeError(new Refusal([warning('b is old', { command: 'cp a b' })])).messages[0]).join('\n'),
     'b is old\n  to do: run:\n           cp a b',
-  ]);
+  );
 });
 
 test('a command for one node fails on another, and without an answer of the cluster, and says so', async (t) => {

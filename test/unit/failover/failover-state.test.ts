@@ -91,7 +91,7 @@ test('a move that the scheduler would not complete is refused; with force only i
   const missing = ['xcat-network'];
   t.match(await failureFrom(() => targets(here, 'deactivate', { missing }, true)), {
     id: 'no-other-node',
-    message: /would not run xcat-network on mn2: crm_simulate --live-check --show-scores/,
+    message: /would not run xcat-network on mn2: see the scores: crm_simulate --live-check --show-scores/,
   });
   t.equal(await failureOf(() => targets(there, 'activate', { missing }, true)), 'node-unfit');
   t.equal(await failureOf(() => targets(here, 'deactivate', { missing, leavesAgain: true })), 'no-other-node');

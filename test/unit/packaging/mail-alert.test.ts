@@ -79,6 +79,6 @@ test("an event's text cannot inject mail headers or extra lines", async (t) => {
   const mail = mailer(t)({ kind: 'node', node: odd, desc: odd, timestamp: odd, recipient: 'admin\nCc: x' });
   const [head = '', body = '', ...more] = mail.split('\n\n');
   t.same(head.match(/^[^:]*/gm), ['To', 'Subject', 'Auto-Submitted']);
-  t.same([body.split('\n').length, more], [3, []]);
+  t.same([body.split('\n').length, more], [4, []]);
   t.match(head, '$(id) %s \\n');
 });

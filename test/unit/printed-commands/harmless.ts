@@ -5,7 +5,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'agents/xcat-shareddata.ts': ['(xcatconfig -c, a package)'],
     'lib/backup/contents.ts': ['makedns -n rebuilds'],
     'lib/features/shares/steps.ts': ['so sed -i, mv and logrotate fail'],
-    'lib/inspection/rules/data.ts': ['what changed it: xcatconfig -c'],
     'lib/inspection/rules/dhcp.ts': ['makedhcp -n would', 'makedns -n would', 'makedhcp -n fails'],
     'lib/inspection/rules/replication.ts': ['or drbdadm disconnect'],
     'docs/checks.md': ['makedhcp -n'],
@@ -42,9 +41,6 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   'xCAT generates it again from its tables, as on a single host; without xcatd, on a passive node, it fails': {
     'lib/services/actions/review-config.ts': ['makedns -n did not finish'],
-    'lib/services/dns/named.ts': ['run makedns -n'],
-    'lib/setup/steps/attributes.ts': ['makedhcp -n, which discards edits by hand'],
-    'lib/inspection/rules/services.ts': ['makedns -n, which discards records added by hand'],
     'docs/exit-reasons.md': ['makedns -n'],
     'docs/guide/dhcp.md': ['makedns -n', 'makedhcp -n'],
   },

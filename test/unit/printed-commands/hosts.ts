@@ -7,7 +7,9 @@ import type { Test } from 'tap';
 // Two hosts as directories, on which a real shell runs a printed line. Its absolute paths are moved into the host's directory, and PATH
 // has only the programs below, so that nothing can reach this machine's own files.
 
-const realPrograms = 'basename cat cp cut date dd grep mkdir mktemp mv rm rsync sed sh touch unshare wipefs'.split(' ');
+const realPrograms = 'basename cat cp cut date dd grep ls mkdir mktemp mv rm rsync sed sh touch unshare wipefs'.split(
+  ' ',
+);
 
 /** Programs that change the cluster or the host. Their calls are only recorded. */
 const recorded = 'cibadmin crm find groupmod mount restorexCATdb stonith_admin usermod'.split(' ');

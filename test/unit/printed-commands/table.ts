@@ -11,6 +11,7 @@ import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/moun
 import { resolverFinding } from '../../../lib/inspection/rules/names';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
 import { ownCopyFinding } from '../../../lib/readiness/comparison/own-copy-finding';
+import { dhcpWarning } from '../../../lib/setup/steps/attributes';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../check/drbd-samples';
 import { checked, goodFacts } from '../check/samples';
@@ -206,7 +207,7 @@ export const rows: Readonly<Record<string, Row>> = {
   'confirming that a failed node is off': {
     ...peerGone,
     source: { 'lib/inspection/rules/takeover-obstacles.ts': ['stonith_admin --confirm …'] },
-    print: () => linesOf(nodeFinding('mn2', { unclean: true, online: false })),
+    print: () => linesOf(nodeFinding('mn2', { unclean: true, online: false })).slice(2),
     effect: { calls: 'mn1: stonith_admin --confirm mn2\n' },
   },
   'removing a node from Pacemaker': {
@@ -216,12 +217,12 @@ export const rows: Readonly<Record<string, Row>> = {
     effect: { calls: 'mn1: crm_node --force --remove mn2\n' },
   },
   'mounting the disk for the set-up': { ...mountByHand, print: () => linesOf(mountProblems(xfs, '/shared', [])[0]) },
-  'mounting it on the next node': { ...mountByHand, print: () => remountAdvice(xfs, '/shared').split('\n') },
+  'mounting it on the next node': { ...mountByHand, print: () => remedyLines(remountAdvice(xfs, '/shared')).slice(2) },
   'giving a user another id': renumbering('users', 'passwd', /^mn2: usermod -u 1001 ops\nmn2: find .* -uid 1002 /),
   'giving a group another id': renumbering('groups', 'group', /^mn2: groupmod -g 1001 ops\nmn2: find .* -gid 1002 /),
   'new certificates': {
-    source: { 'lib/inspection/rules/certificates.ts': ['cp -aH /etc/xcat', 'xcatconfig -c'] },
-    print: async () => adviceOf(await goodFacts({ certificates: { known: [] } }), 'certificates-there'),
+    source: { 'lib/inspection/rules/certificates.ts': ['xcatconfig -c'], 'lib/findings/remedy.ts': ['cp -aH …'] },
+    print: async () => adviceOf(await goodFacts({ certificates: { known: [] } }), 'certificates-there').slice(0, 2),
     on: 'mn1',
     prepare: writing({
       'mn1/etc/xcat/ca.pem': 'the CA',
@@ -233,11 +234,11 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   "reinstalling xCAT's packages": {
     source: {
-      'lib/inspection/rules/upgrades.ts': ['cp -aH /install/postscripts', '--reinstall', 'dnf reinstall', '--force'],
+      'lib/inspection/rules/upgrades.ts': ['--reinstall', 'dnf reinstall', '--force'],
     },
     async print() {
       const known = { family: 'redHat', total: 9, outdated: [{ path: '/install/postscripts/a', package: 'xCAT' }] };
-      return adviceOf(await goodFacts({ packagedFiles: { known } }), 'upgrade-files');
+      return adviceOf(await goodFacts({ packagedFiles: { known } }), 'upgrade-files').slice(0, 2);
     },
     on: 'mn1',
     prepare(hosts) {
@@ -247,11 +248,34 @@ export const rows: Readonly<Record<string, Row>> = {
     effect: { 'shared/postscripts/a': 'reinstall xCAT\n' },
     alsoActs: ['twice'],
   },
+  'making the zones anew': {
+    source: { 'lib/inspection/rules/services.ts': ['makedns -n'] },
+    print: async () =>
+      adviceOf(await goodFacts({ namedVariants: { known: ['named-chroot'] } }), 'services-named').slice(2),
+    on: 'mn1',
+    prepare(hosts) {
+      hosts.write({ 'mn1/var/named/db.cluster': 'added by hand', 'mn2/var/named/db.cluster': 'own' });
+      hosts.standIn('makedns', 'echo "made by $$" >"$TOP/$HOST/var/named/db.cluster"');
+    },
+    effect: { 'mn1/var/named/db.cluster': /^made by/ },
+    alsoActs: ['twice'],
+  },
+  "making DHCP's configuration anew": {
+    source: { 'lib/setup/steps/attributes.ts': ['makedhcp -n && makedhcp -a'] },
+    print: () => linesOf(dhcpWarning),
+    on: 'mn1',
+    prepare(hosts) {
+      hosts.write({ 'mn1/etc/dhcp/dhcpd.conf': 'edited', 'mn2/etc/dhcp/dhcpd.conf': 'own' });
+      hosts.standIn('makedhcp', 'echo "$1 by $$" >"$TOP/$HOST/etc/dhcp/dhcpd.conf"');
+    },
+    effect: { 'mn1/etc/dhcp/dhcpd.conf': /^-a by/ },
+    alsoActs: ['twice'],
+  },
   'configuring a new xCAT': {
     source: { 'lib/xcat/installation.ts': ['xcatconfig -i'] },
     print: (t) =>
       onHost(t, 'mn2', { files: { '/opt/xcat/bin/lsxcatd': '', '/lib/systemd/system/xcatd.service': '' } }, async () =>
-        xcatInstallationProblems('/shared')[0].split('\n'),
+        linesOf(xcatInstallationProblems('/shared')[0]),
       ),
     on: 'mn2',
     prepare: writing({ 'mn1/etc/xcat/cfgloc': 'Pg:', 'mn2/etc/xcat/other': 'x' }),
@@ -265,7 +289,7 @@ export const rows: Readonly<Record<string, Row>> = {
         t,
         'mn2',
         { files: { '/lib/systemd/system/mariadb.service': '', '/var/lib/mariadb/mysql/db': '' } },
-        async () => provisionFor('mariadb').missing('10.88.0.100')[0].split('\n'),
+        async () => linesOf(provisionFor('mariadb').missing('10.88.0.100')[0]),
       ),
     on: 'mn2',
     prepare: writing({ 'mn2/var/lib/mariadb/t': 'b', 'mn1/var/lib/mariadb/t': 'stock', 'mn1/var/lib/mysql/t': 'live' }),
@@ -287,7 +311,7 @@ export const rows: Readonly<Record<string, Row>> = {
     alsoActs: ['after a move'],
   },
   'resetting stuck compute nodes': {
-    source: { 'lib/check/stuck-boots.ts': ['rpower … boot', 'rpower NODE boot'] },
+    source: { 'lib/check/stuck-boots.ts': ['rpower … boot'] },
     async print() {
       const nodes = ['cn1', 'cn2', 'cn4'].map((name) => ({ name, status: 'netbooting', mayBeWorking: false }));
       return adviceOf(await goodFacts({ stuckBoots: { known: { nodes, backAt: 0 } } }), 'boots-finished');

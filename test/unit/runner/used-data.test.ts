@@ -147,7 +147,10 @@ test('a continued run that fails does not roll back used data, although it has c
   ];
   const context = sampleContext(journalFile, { journal: Journal.read() as Journal });
   const run = performSteps(checked, context, recordingReporter(), new AbortController().signal);
-  await t.rejects(run, /xcatd does not answer; not rolled back: .* run xcatha-setup restore \/backups\/one to finish/);
+  await t.rejects(
+    run,
+    /xcatd does not answer; not rolled back: .* to finish, run xcatha-setup restore \/backups\/one;/,
+  );
   await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
   t.equal(node.files()[table], 'work');
 
@@ -159,7 +162,7 @@ test('a continued restore does not load its tables over used data', async (t) =>
   interrupted(t, { owner: claim });
   const step = restorePlan.find(({ id }) => id === 'restore-database');
   const context = sampleContext(journalFile, { journal: Journal.read() as Journal, options: { ...options, restore } });
-  t.match(await step?.check(context), { state: 'impossible', problems: [/would overwrite its tables/] });
+  t.match(await step?.check(context), { state: 'impossible', problems: [{ evidence: /would overwrite its tables/ }] });
   fs.writeFileSync(ownerFile, JSON.stringify({ ...claim, bySetup: true }));
   t.match(await step?.check(context), { state: 'todo' });
 });

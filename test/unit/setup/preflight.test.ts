@@ -1,4 +1,5 @@
 import { test } from 'tap';
+import { findingText } from '../../../lib/findings/finding';
 import type { HeldAddress } from '../../../lib/host/network/addresses';
 import { maskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/admission';
 import { Refusal } from '../../../lib/runner/refusal';
@@ -13,9 +14,11 @@ test('missing templates are reported together with the other preflight problems'
   const problem = 'cannot read the template /nonexistent/templates/group.crm: there is no such file';
   t.ok(error.problems.includes(problem), error.message);
   t.ok(
-    error.problems.includes(
-      'there is no directory /nonexistent: mount the shared storage first, then make it (mkdir -p /nonexistent)',
-    ),
+    error.problems
+      .map(findingText)
+      .includes(
+        'there is no directory /nonexistent: mount the shared storage first, then make it: mkdir -p /nonexistent',
+      ),
   );
 });
 

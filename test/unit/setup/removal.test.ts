@@ -36,7 +36,7 @@ test('a removal is allowed on the other node once the first has copied the data 
 test('a removal is refused if the shared directory is not mounted or holds another data set', async (t) => {
   const nobody = printed(removalProblem)({ ...here, found: undefined, active: undefined, lastOwner: undefined });
   t.match(nobody, /^\/shared\/xcat holds no data set, and that of this node, set-1, should be there/);
-  t.match(nobody, /where the cluster mounts it, start the management node here \(.*\), else mount it/);
+  t.match(nobody, /where the cluster mounts it, start the management node here: .* g-xcat; else mount it/);
   // Mounting the disk on both nodes would corrupt it.
   t.match(
     printed(removalProblem)({ ...here, found: undefined, active: 'mn2' }),
@@ -57,7 +57,7 @@ test('a removal interrupted after unregistering the group still needs the shared
 test('storage that the cluster has mounted on the peer is to be moved, never mounted by hand', async (t) => {
   const peerMount = { resource: 'fs-xcat', node: 'mn2' };
   const stopped = { ...here, found: undefined, active: undefined, lastOwner: undefined, peerMount };
-  const advice = /on mn2: do not mount it here too; move it \(crm_resource --move --resource fs-xcat --node mn1\)/;
+  const advice = /on mn2: do not mount it here too; move it: crm_resource --move --resource fs-xcat --node mn1;/;
   t.match(printed(removalProblem)(stopped), advice);
   t.match(printed(removalProblem)({ ...stopped, registered: false, copyingBack: true }), advice);
   t.equal(printed(removalProblem)({ ...stopped, registered: false }), undefined, 'the passive node needs no storage');

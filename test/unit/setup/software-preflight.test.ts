@@ -1,5 +1,6 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { type Test, test } from 'tap';
+import { findingText } from '../../../lib/findings/finding';
 import { driverTool } from '../../../lib/inspection/facts/tools';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type { SetupOptions } from '../../../lib/options';
@@ -23,7 +24,9 @@ function node(t: Test, modules: readonly string[], without: readonly string[] = 
   machine(t, { files: { ...files, '/lib/systemd/system/mariadb.service': '' }, programs: { perl } });
   return async (asked: Partial<SetupOptions>, cfgloc?: string | null) => {
     const location = cfgloc === undefined ? undefined : parseCfgloc(cfgloc);
-    return new Refusal(await softwareProblems({ ...options, ...asked }, location, Deadline.in(60_000))).problems;
+    return new Refusal(await softwareProblems({ ...options, ...asked }, location, Deadline.in(60_000))).problems.map(
+      findingText,
+    );
   };
 }
 
@@ -53,9 +56,7 @@ test('DBD::MariaDB is enough only where cfgloc names it', async (t) => {
 test("MariaDB's data in Ubuntu 26.04's new place must be moved first", async (t) => {
   const problems = node(t, ['DBD::mysql']);
   mkdirSync('/var/lib/mariadb/mysql', { recursive: true });
-  t.match(await problems({ database: 'mariadb' }, null), [
-    / datadir=.*\n.* mv -T \/var\/lib\/mariadb \/var\/lib\/mysql$/,
-  ]);
+  t.match(await problems({ database: 'mariadb' }, null), [/ datadir=.* mv -T \/var\/lib\/mariadb \/var\/lib\/mysql$/]);
   renameSync('/var/lib/mariadb', '/var/lib/mysql');
   t.same(await problems({ database: 'mariadb' }, null), []);
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { plannedReinstallWarning, reinstallWarning } from '../../../../lib/backup/restore/boot-files';
 import type { Restore } from '../../../../lib/backup/restore/source';
+import { findingText } from '../../../../lib/findings/finding';
 
 const install = '#!gpxe\n#install rhels9-x86_64-compute\n';
 
@@ -16,8 +17,8 @@ test('a restore names the nodes that would be installed again', async (t) => {
   const warning = (name) => reinstallWarning(join(directory, name));
   t.equal(await warning('booting'), undefined);
   t.equal(await warning('missing'), undefined);
-  t.match(await warning('one'), 'next network boot: cn1; ');
-  t.match(await warning('many'), 'boot: cn[1-5]; ');
+  t.match(findingText(await warning('one')), 'next network boot: cn1: ');
+  t.match(findingText(await warning('many')), 'boot: cn[1-5]: ');
 });
 
 test('the plan finds the nodes to be reinstalled in the backup, or on the storage if its boot files are kept', async (t) => {
@@ -37,8 +38,11 @@ test('the plan finds the nodes to be reinstalled in the backup, or on the storag
     execFileSync('tar', ['--sort=name', '-cf', name, './tftp'], { cwd: top });
   const warning = (backup, kept: string[] = []) =>
     plannedReinstallWarning({ path: top, backup, kept } as unknown as Restore, join(top, 'storage'));
-  t.match(await warning({ trees: {}, files: ['boot.tar'] }), 'boot: cn[01-03]; ');
-  t.match(await warning({ trees: { 'install.tar': ['/tftp'] }, files: ['install.tar'] }), 'boot: cn[01-03]; ');
-  t.match(await warning({ trees: {}, files: ['boot.tar'] }, ['/tftp']), 'boot: kept1; ');
+  t.match(findingText(await warning({ trees: {}, files: ['boot.tar'] })), 'boot: cn[01-03]: ');
+  t.match(
+    findingText(await warning({ trees: { 'install.tar': ['/tftp'] }, files: ['install.tar'] })),
+    'boot: cn[01-03]: ',
+  );
+  t.match(findingText(await warning({ trees: {}, files: ['boot.tar'] }, ['/tftp'])), 'boot: kept1: ');
   t.equal(await warning({ trees: {}, files: [] }), undefined);
 });

@@ -4,6 +4,7 @@ import { optionsOfPair } from '../../../../lib/backup/backup';
 import { restorePlan, restoreWarnings } from '../../../../lib/backup/restore/plan';
 import { type RestoreTarget, restoreProblem } from '../../../../lib/backup/restore/rules';
 import type { DrbdContext } from '../../../../lib/features/drbd/preflight';
+import { findingText } from '../../../../lib/findings/finding';
 import { requestedSettings } from '../../../../lib/inspection/facts/settings';
 import { Journal } from '../../../../lib/journal/journal';
 import { optionsKey, readOptions } from '../../../../lib/setup/read-options';
@@ -72,7 +73,10 @@ test("a restore never writes to the node's own disk, and says how to get the sto
       storage: { manifest: undefined, ownFileSystem: 'the root file system of this node' },
       ...changes,
     });
-  t.match(refusal({}), /fs-xcat does not run: if both DRBD disks are lost, run xcatha-setup remove --without-storage/);
+  t.match(
+    refusal({}),
+    /fs-xcat does not run: if both DRBD disks are lost, run on both nodes: xcatha-setup remove --without-storage/,
+  );
   t.match(refusal({}), /if a disk is up to date, .*start fs-xcat/);
   const removed = await clusterOf({
     cib: (text) => text.replaceAll('g-xcat', 'other'),
@@ -114,7 +118,7 @@ test('a restore names the units, paths and addresses of the backup that the pair
     units: [{ name: 'munge', critical: false }],
     extraVips: [{ ...address, ip: '10.1.0.100' }],
   });
-  t.strictSame(restoreWarnings(context), [
+  t.strictSame(restoreWarnings(context).map(findingText), [
     'not restored: --unit slurmctld:critical; install it on both nodes, then add it with xcatha-setup',
     'the pair no longer shares /srv/b: its saved data goes to /shared/srv/b, unused',
     'the backup names 10.2.0.100, which the pair no longer has: afterwards run xcatha-setup retire --extra-vip 10.2.0.100',

@@ -89,6 +89,6 @@ export const databaseDefects: readonly Defect[] = [
     id: 'xcat-installed',
     state: 'problem',
     evidence: /no \/opt\/xcat/,
-    look: () => ({ missingOfXcat: ['no /opt/xcat'] }),
+    look: () => ({ missingOfXcat: [{ severity: 'problem', evidence: 'no /opt/xcat' }] }),
   },
 ];

@@ -13,9 +13,13 @@ export const localStateDefects: readonly Defect[] = [
   warning('nodes-reporting', /xcatha-compare\.timer does not run/, {
     comparison: { known: { ...comparison().known, timerRuns: false } },
   }),
-  warning('nodes-synclists', /^\/etc\/passwd differs on mn1, \/srv\/\* is missing on mn2 \(its report is 60 s old\)$/, {
-    comparison: comparison({}, { synclists: { '/etc/passwd': 'x', '/srv/*': 'y' } }),
-  }),
+  warning(
+    'nodes-synclists',
+    /^\/etc\/passwd differs on mn1 and \/srv\/\* is missing on mn2 \(its report is 60 s old\)$/,
+    {
+      comparison: comparison({}, { synclists: { '/etc/passwd': 'x', '/srv/*': 'y' } }),
+    },
+  ),
   warning('nodes-plugins', /site\.pm is missing on mn1/, { comparison: comparison({}, { xcat: {} }) }),
   warning('nodes-credentials', /~alice\/\.xcat differs on mn1/, {
     comparison: comparison({}, { credentials: { '~alice/.xcat': 'x' } }),

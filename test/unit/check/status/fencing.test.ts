@@ -46,7 +46,7 @@ for (const [target, node] of [
     const { code, text } = await status(withFailure(`fence-${target}`, node, 'Stopped'));
     t.equal(code, 1);
     t.match(text, new RegExp(`^note +fencing of ${target} may fail \\(start of fence-${target} on ${node}`, 'm'));
-    t.match(text, /if its password has changed, enter the new one with (crm configure|pcs cluster) edit/);
+    t.match(text, /if its password has changed, enter the new one with:\n +(crm configure|pcs cluster) edit/);
     t.notMatch(text, /cannot|hidden-word/);
     t.notMatch((await status(withFailure(`fence-${target}`, node, 'Started'))).text, 'may fail', 'once it runs again');
   });

@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import { fencingWarnings, requireValues } from '../../../../lib/cluster/fencing/review';
+import { findingText } from '../../../../lib/findings/finding';
 import { cluster, device, ipmi, request } from './clusters';
 
 const wanted = [request('mn1', 'fence_ipmilan', { ip: '10.0.1.11', password: 'Grüße1' })];
@@ -12,7 +13,9 @@ test('a fence parameter that was altered in the CIB is reported by name, without
     id: 'value-altered',
     message: /^password of fence-mn1 did not arrive(?!.*Gr)/,
   });
-  t.match(fencingWarnings(altered, wanted), [/has fence-mn1 already, which stays as it is, with another password:/]);
+  t.match(fencingWarnings(altered, wanted).map(findingText), [
+    /has fence-mn1 already, which stays as it is, with another password:/,
+  ]);
   t.same(fencingWarnings(await stored('Gr&#252;&#223;e1'), wanted), [], 'an identical device causes no warning');
 });
 

@@ -4,6 +4,7 @@ import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/c
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
 import type { FenceRequest } from '../../../../lib/cluster/fencing/request';
 import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/fencing/review';
+import { findingText } from '../../../../lib/findings/finding';
 import { allNodes, type Cib, parseCib } from '../../../../lib/pacemaker/cib';
 import { corosyncNodes, requireNodeNames } from '../../../../lib/pacemaker/corosync';
 import { readFencing } from '../../../../lib/pacemaker/fencing/topology';
@@ -135,8 +136,11 @@ test('foreign resources in the group are reported, since a removal would delete 
   t.equal(foreignResourcesProblem(await cib()), undefined);
   t.equal(foreignResourcesProblem(await group(...own)), undefined);
   t.equal(
-    foreignResourcesProblem(await group(...own, 'my-dummy')),
-    'my-dummy is in the group g-xcat and would be removed with it: take it out of the group first (crm configure modgroup g-xcat remove my-dummy)',
+    findingText(foreignResourcesProblem(await group(...own, 'my-dummy'))),
+    'my-dummy is in the group g-xcat and would be removed with it: take it out of the group first: crm configure modgroup g-xcat remove my-dummy',
   );
-  t.match(foreignResourcesProblem(await group('a', ...own, 'b')), /^a, b are in .* remove a, crm .* remove b\)$/);
+  t.match(
+    findingText(foreignResourcesProblem(await group('a', ...own, 'b'))),
+    /^a, b are in .* remove a and crm .* remove b$/,
+  );
 });

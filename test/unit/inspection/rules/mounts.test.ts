@@ -1,6 +1,7 @@
 import { test } from 'tap';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
 import { mountProblems, remountAdvice } from '../../../../lib/inspection/rules/mounts';
+import { remedyLines } from '../../printed';
 import { printed } from '../../support';
 
 const xfs = { device: '/dev/null', type: 'xfs', options: 'noatime' };
@@ -29,6 +30,9 @@ test('a device that this node does not have is refused, although something is mo
 });
 
 test('for a single-node file system, the advice is to unmount it before mounting it on the other node', async (t) => {
-  t.equal(remountAdvice(nfs, '/shared'), undefined);
-  t.match(remountAdvice(xfs, '/shared'), /^before that, umount \/shared here, and run there:\n.* then mount -t xfs /);
+  t.strictSame(remountAdvice(nfs, '/shared'), []);
+  t.match(
+    remedyLines(remountAdvice(xfs, '/shared')).join('\n'),
+    /^before that, run here:\n {2}umount \/shared\nand there:\n.* then mount -t xfs /,
+  );
 });

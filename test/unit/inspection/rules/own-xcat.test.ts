@@ -30,7 +30,7 @@ test('a node is refused if its own xCAT has many more nodes than the shared one'
     t.equal(problem(own, shared), undefined, `${own} beside ${shared}`);
   t.match(
     problem(212, 0),
-    /knows 212 nodes, that on \/shared, taken from mn2, none: .*remove on mn2.*--give-up-own-data/,
+    /knows 212 nodes, that on \/shared, taken from mn2, none: .*set-up, on mn2.*--give-up-own-data/,
   );
   t.match(problem(1, 0), /knows 1 node, /);
   t.match(problem(212, 3), /taken from mn2, 3: /);

@@ -87,10 +87,10 @@ test("different versions of xCAT are named once, and the services' files are sti
 test('the advice distinguishes a file missing on the active node from one missing after a failover', async (t) => {
   const advice = async (credentials) => (await result('nodes-credentials', comparison({}, { credentials })))?.advice;
   const bob = { '~bob/.xcat': 'd' };
-  t.match(await advice({ '~alice/.xcat': 'c', ...bob }), /^while mn2 is active, [^;]*: give the user/);
+  t.match(await advice({ '~alice/.xcat': 'c', ...bob }), /^while mn2 is active, [^;]*; give the user/);
   t.match(
     await advice({}),
-    /^after a failover, xcatd may refuse that user: .* on mn2: .* rsync -a --ignore-existing ~alice\/.xcat\/ 'mn1:~alice/,
+    /^after a failover, xcatd may refuse that user; .* on mn2: .* rsync -a --ignore-existing ~alice\/.xcat\/ 'mn1:~alice/,
   );
   t.match(await advice(bob), /^while mn2 is active, .*; after a failover, /);
 });

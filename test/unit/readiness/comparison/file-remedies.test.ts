@@ -135,7 +135,7 @@ test('the first command shows the difference, and not on the other host', async 
     await t.test('shown', async (t) => {
       const { lines, run, choice, refuses } = await pair(t, first, { [awkward]: 'two\n' });
       const { node, command } = choice(/to see how/);
-      t.equal(lines[1], command);
+      t.equal(lines[2], command);
       t.match(await run(node, command), { stdout: shown, stderr: /^$/ });
       await refuses(
         nodes.find((one) => one !== node),
@@ -228,12 +228,12 @@ test('for a packaged file, the same version is advised, and a copy only if the h
 });
 
 test('a name with a line end gets no command', async (t) => {
-  t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 2, 0: /rename the files/ });
+  t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 3, 1: /rename the files/ });
 });
 
 test('a verdict refers to check for the commands', async (t) => {
   t.match((await pair(t, { a: '' }, {}, { isForTakeover: true })).lines, {
-    length: 2,
-    0: /xcatha-setup check gives the commands/,
+    length: 3,
+    1: /xcatha-setup check gives the commands/,
   });
 });

@@ -1,6 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
+import { findingText } from '../../../../lib/findings/finding';
+import { render } from '../../../../lib/findings/render';
 import { readPeers } from '../../../../lib/readiness/comparison/facts';
 import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
 import { currentKey, refreshReport } from '../../../../lib/readiness/comparison/refresh';
@@ -128,7 +130,12 @@ async function planWith(t: Test, secret: object) {
   const files = { ...setUp, ...secret, '/etc/rsyslog.conf': '', '/etc/motd': '' };
   await onHost(t, 'mn1', { files, programs: { attrd_updater: on('mn1') } }, () => refreshReport());
   return onHost(t, 'mn2', { files: secret, programs: { attrd_updater: on('mn2') } }, () =>
-    comparisonForPlan({ ...cluster, directory: '/shared', shared: ['/install'], isLater: true }),
+    comparisonForPlan({ ...cluster, directory: '/shared', shared: ['/install'], isLater: true }).then(
+      ({ warnings, notes }) => ({
+        warnings: warnings.map((one) => render(one).join('\n')),
+        notes: notes.map(findingText),
+      }),
+    ),
   );
 }
 

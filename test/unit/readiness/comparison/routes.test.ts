@@ -1,4 +1,5 @@
 import { test } from 'tap';
+import { remedyText } from '../../../../lib/findings/remedy';
 import * as addresses from '../../../../lib/host/network/ip-address';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
 import { routeFinding } from '../../../../lib/readiness/comparison/state-findings';
@@ -16,7 +17,10 @@ function pair(active, passive, { ignored = [], isForTakeover = true, ...tables }
   return pairOf({ ...listing({ scope, routes: passive }), node: 'mn2' }, mn1, 'mn1', isForTakeover);
 }
 
-const judged = (...args: Parameters<typeof pair>) => routeFinding(pair(...args));
+function judged(...args: Parameters<typeof pair>) {
+  const found = routeFinding(pair(...args));
+  return { ...found, remedy: remedyText(found.remedy ?? '') };
+}
 
 test('a network of BMCs that only the active node is in is reported once, although the networks table lacks it', async (t) => {
   t.match(judged([link('10.148.0.0/16')], []), {

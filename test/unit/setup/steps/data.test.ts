@@ -56,7 +56,7 @@ test('an xcatd on the local data stops a continued set-up, but not a restore, wh
   await startUnit('xcatd', Deadline.in(60_000));
   const context = sampleContext('/var/lib/xcatha/journal.json');
   await context.journal.finish('data');
-  t.match(await data.check(context), { state: 'impossible', problems: [/xCAT has been started on mn1/] });
+  t.match(await data.check(context), { state: 'impossible', problems: [{ evidence: /xCAT has been started on mn1/ }] });
   const restore = { path: '/backups/one', shares: [], kept: [], records: [] };
   t.match(await data.check({ ...context, options: { ...context.options, restore } }), { state: 'done' });
 });

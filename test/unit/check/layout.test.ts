@@ -1,0 +1,109 @@
+import { test } from 'tap';
+import { describeResults } from '../../../lib/cli/check';
+import { counted, mergeFindings, warning } from '../../../lib/findings/finding';
+import { commandsOf, stepsOf } from '../../../lib/findings/remedy';
+import { render, wrap } from '../../../lib/findings/render';
+import { unwrapped } from '../printed';
+import { defects } from './defects';
+import { checked, goodFacts, passiveFacts } from './samples';
+
+const file = { write: () => {}, interactive: false, colour: false, columns: 80 };
+const narrow = { ...file, interactive: true, columns: 60 };
+
+/** A program with an option, a subcommand, a path or a setting. Its mere name is no command. */
+const commandInProse = new RegExp(
+  [
+    '\\b(systemctl|dnf|apt-get|drbdadm|nmcli|hostnamectl|chronyc) (start|stop|restart|status|enable|disable|install|adjust|connect|dump|general|set-hostname|tracking|makestep)\\b',
+    '\\b(crm|pcs) (resource|configure|node|property|constraint|stonith|cluster) ',
+    '\\b(journalctl|chdef|chtab|mount|umount|mkdir|sysctl|findmnt|du|crm_\\w+|cibadmin|stonith_admin|corosync-\\w+|firewall-cmd|rsync) (-|/)',
+    '\\brun (xcatha-failover|xcatha-setup (rollback|retire|--)|makedns|makedhcp|updatenode)',
+    '\\bip route ',
+    '\\[object ',
+  ].join('|'),
+);
+
+async function* samples() {
+  for (const { id, evidence, look, edits, on } of defects) {
+    const good = await (on === 'passive' ? passiveFacts : goodFacts)({}, edits);
+    yield { name: `${id}: ${evidence}`, results: checked({ ...good, ...look?.(good) }) };
+  }
+}
+
+test("for every check's sample fault, prose is wrapped, each command stands alone, and nothing is said twice", async (t) => {
+  const faults: string[] = [];
+  let commandCount = 0;
+  for await (const { name, results } of samples()) {
+    const commands = results.flatMap(({ remedy = '', shell }) =>
+      stepsOf(remedy).flatMap((step) => (typeof step === 'string' ? [] : commandsOf(step, shell))),
+    );
+    commandCount += commands.length;
+    for (const [terminal, width] of [
+      [file, 100],
+      [narrow, 60],
+    ] as const) {
+      const text = describeResults(results, terminal, 'found');
+      const lines = text.split('\n');
+      const isCommand = (line: string) => commands.includes(line.trimStart());
+      // A single word, such as a path, is not broken, and its options stay with it.
+      const isUnbreakable = (line: string) => /^ *(found: |to do: |note: +|- )?\S+( -\S*)*$/.test(line);
+      const prose = lines.filter((line) => !isCommand(line));
+      const found = [
+        ...commands.filter((one) => !lines.some((line) => line.trimStart() === one)).map((one) => `not alone: ${one}`),
+        ...prose.filter((line) => line.length > width && !isUnbreakable(line)).map((line) => `too wide: ${line}`),
+        ...(commandInProse.exec(unwrapped(prose.join('\n')))?.slice(0, 1) ?? []).map((one) => `in prose: ${one}`),
+      ];
+      faults.push(...found.map((fault) => `${name}: ${fault}`));
+    }
+    const said = describeResults(results, { ...narrow, columns: 9999 }, 'found').match(/(?<=found: )(?!see ).*/g) ?? [];
+    faults.push(...said.filter((one, at) => said.indexOf(one) < at).map((one) => `${name}: twice: ${one}`));
+  }
+  t.strictSame(faults, []);
+  t.ok(commandCount > 100, `${commandCount} commands were seen`);
+});
+
+test('each part is printed with its own remedy, and a list with a line for each item', async (t) => {
+  const files = warning(counted('files differ', ['/a differs', '/b differs']), { host: 'mn1', command: 'cp a b' });
+  const merged = mergeFindings(files, warning('x is off', 'start it'), warning('y is off', 'start it'), files);
+  t.equal(merged.evidence, '/a differs and /b differs; x is off; y is off');
+  t.strictSame(render(merged, { label: '  found: ' }), [
+    '  found: 2 files differ:',
+    '         - /a differs',
+    '         - /b differs',
+    '  to do: on mn1:',
+    '           cp a b',
+    '  found: x is off',
+    '  found: y is off',
+    '  to do: start it',
+  ]);
+});
+
+test('wrapping breaks no path, and keeps an option with its program', async (t) => {
+  const path = '/a-long-directory'.repeat(3);
+  t.strictSame(wrap(`see ${path} and then ask the nice crm_mon -1 about it`, '> ', 32), [
+    '> see',
+    `  ${path}`,
+    '  and then ask the nice',
+    '  crm_mon -1 about it',
+  ]);
+});
+
+test('the readiness check refers to a check that reports the same, and repeats no other', async (t) => {
+  const printedFor = async (node: string, id: string, changes = {}) => {
+    const reasons = [{ ...warning('the verdict says so', 'repair it'), id }];
+    const readiness = [{ node, state: 'not-ready', ageSeconds: 12, reasons, remarks: [] }];
+    const results = checked(await goodFacts({ readiness, ...changes }));
+    t.match(results.find((one) => one.id === 'nodes-ready').evidence, 'the verdict says so', 'JSON has all of it');
+    return describeResults(results, file, 'found');
+  };
+  const good = await goodFacts();
+  const [here, other] = ['mn2', 'mn1'];
+  const differing = defects.find(({ id }) => id === 'nodes-files').look(good);
+  const noDump = { dumps: { known: [] } };
+  t.match(
+    await printedFor(other, 'nodes-files', differing),
+    /is not ready \(tested 12 s ago\):\n +see nodes-files\n\n/,
+  );
+  t.match(await printedFor(here, 'database-dump', noDump), /ago\):\n +see database-dump\n/);
+  t.match(await printedFor(other, 'nodes-files'), 'the verdict says so', 'this node does not see it');
+  t.match(await printedFor(other, 'database-dump', noDump), 'the verdict says so', 'it is about the other node');
+});

@@ -1,0 +1,52 @@
+import { test } from 'tap';
+import { findingText, listed, mergeFindings, warning } from '../../../lib/findings/finding';
+import { render } from '../../../lib/findings/render';
+
+/** Publishes and reads verdicts by way of JSON, as the node attribute does. */
+function exchange(t) {
+  const stored = new Map<string, { reasons: unknown[] }>();
+  const { publishVerdict, readVerdicts } = t.mockRequire('../../../lib/readiness/messages', {
+    '../../../lib/pacemaker/attribute-records': {
+      publishRecord: async (_attribute, record) => stored.set('mn2', JSON.parse(JSON.stringify(record))),
+      readRecords: async (_attribute, shape) => new Map([...stored].filter(([, one]) => shape(one) === undefined)),
+    },
+  });
+  return { stored, publishVerdict, read: async () => (await readVerdicts()).get('mn2').reasons };
+}
+
+const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], remarks: [], blocked: [] };
+
+test('a verdict keeps its steps, and has a remedy in one line for earlier releases', async (t) => {
+  const { stored, publishVerdict, read } = exchange(t);
+  const files = warning(listed('missing', ['/a', '/b']), { host: 'mn1', command: 'cp a b' });
+  const reason = { ...mergeFindings(files, warning('x is off', 'start it')), id: 'nodes-files' };
+  await publishVerdict({ ...verdict, reasons: [reason] });
+  t.hasStrict(stored.get('mn2').reasons[0], {
+    id: 'nodes-files',
+    evidence: 'missing: /a and /b; x is off',
+    remedy: 'on mn1: cp a b; start it',
+  });
+  const [received] = await read();
+  t.strictSame(render(received), render(reason));
+  t.equal(findingText(received), findingText(reason));
+});
+
+test('a long list is cut before it is published', async (t) => {
+  const { publishVerdict, read } = exchange(t);
+  const names = Array.from({ length: 10_000 }, (_, at) => `cn${at}`);
+  await publishVerdict({ ...verdict, reasons: [warning(listed('down', names), 'start them')] });
+  t.strictSame(render((await read())[0]).slice(-3), ['- cn8', '- 9991 more', '  to do: start them']);
+});
+
+test("an earlier release's remedy, in pieces of sentences, is read as steps", async (t) => {
+  const { stored, read } = exchange(t);
+  const remedy = ['open ', 'them', ': ', { command: 'open a' }, '; ', { command: 'open b' }, '; ', 'or wait'];
+  stored.set('mn2', { ...verdict, reasons: [{ severity: 'warning', evidence: 'blocked', remedy }] });
+  t.strictSame(render((await read())[0]), [
+    'blocked',
+    '  to do: open them:',
+    '           open a',
+    '           open b',
+    '         or wait',
+  ]);
+});
