@@ -181,7 +181,7 @@ test('--dry-run --json prints the plan and changes nothing', async (t) => {
     readonly steps: readonly { readonly id: string; readonly state: string; readonly plan: readonly string[] }[];
   };
   t.match(plan, { node: 'mn1', mode: 'create', changes: true, takes: { nodes: 1, rows: { mac: 1 } } });
-  t.strictSame(plan.warnings, []);
+  t.match(plan.warnings, [/^running nodes keep the old address until they boot/]);
   t.match(
     plan.steps.find(({ id }) => id === 'data'),
     { state: 'todo', plan: /^use the xCAT data of mn1/ },
