@@ -42,7 +42,7 @@ export function withAdvice<T extends Finding>(findings: readonly T[], { tools }:
 
 type Row = ReturnType<typeof withAdvice<CheckResult>>[number];
 
-const colours = { ok: 'green', skipped: 'dim', unknown: 'yellow', warning: 'yellow', problem: 'red' } as const;
+export const colours = { ok: 'green', skipped: 'dim', unknown: 'yellow', warning: 'yellow', problem: 'red' } as const;
 
 /** The length of the longest id. */
 const idWidth = 22;

@@ -1,18 +1,22 @@
 import type { Command } from 'commander';
-import { elapsedSeconds, type LastMove, type MoveEvent } from '../check/status/last-move';
+import { elapsedSeconds, type LastMove } from '../check/status/last-move';
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { isInTransition } from '../cluster/state/situation';
-import { type Finding, findingText } from '../findings/finding';
+import { ageText, type Finding, findingText, partsOf, severities } from '../findings/finding';
 import { remedyText } from '../findings/remedy';
 import { render } from '../findings/render';
 import { replicationText } from '../inspection/rules/replication';
+import { reasonFinding } from '../inspection/rules/running';
+import { shortened } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
 import { localTime } from '../pacemaker/time';
-import { readinessText } from '../readiness/verdict';
+import { type Readiness, readinessText, stateTexts } from '../readiness/verdict';
+import { groupedBy } from '../xcat/references/change';
+import { colours } from './check';
 import { addReadOnlyCommand } from './command';
 import { publishFile, statusAsMetrics } from './metrics';
-import { coloured, print, standardTerminal, type Terminal } from './terminal';
+import { coloured, print, proseWidth, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
 Exit codes: 0 the management node runs; 1 it runs, and something is degraded, has failed or keeps it from failing over, or a passive
@@ -27,8 +31,8 @@ export function addStatusCommand(program: Command): void {
     const format = json ? 'json' : statusFormat;
     // Metrics are collected every minute, and have none for compute nodes.
     const report = buildStatusReport(await statusFacts({ withBoots: format !== 'prometheus' }));
-    const terminal = standardTerminal(process.stdout);
-    const text = maskKeys(statusAs(format, report, output === undefined ? terminal : { ...terminal, colour: false }));
+    const terminal = { ...standardTerminal(process.stdout), ...(output && { colour: false, interactive: false }) };
+    const text = maskKeys(statusAs(format, report, terminal));
     if (output === undefined) print(text);
     else publishFile(output, text);
     return statusCode(report);
@@ -49,46 +53,77 @@ const retryTexts = {
 const labelWidth = 17;
 /** How many events of the fencing history are shown. */
 const shownEvents = 3;
+const seeCheck = '(see xcatha-setup check)';
 
-/** Formats the status as one screen of text. Ages are relative to `now`. */
+/** A plain text has no colour, and keeps its place below the findings. */
+type Line = Finding | string;
+
+const finding = (severity: Finding['severity'], evidence: string): Finding => ({ severity, evidence });
+
+/** Formats the status as one screen of text: the headline, what is wrong, worst first, and the rest. Ages are relative to `now`. */
 export function describeStatus(report: StatusReport, terminal: Terminal, now: Date): string {
-  const { nodes, members, fencing, degraded, failures, notes, thisNode, lastMove: move } = report;
-  const red = (lines: readonly string[]) => lines.map((line) => coloured(terminal, 'red', line));
-  const yellow = (lines: readonly string[]) => lines.map((line) => coloured(terminal, 'yellow', line));
-  const rows: readonly (readonly [string, readonly string[]])[] = [
-    ['management node', [headline(report, terminal, now)]],
-    ['nodes', nodes.map(({ name, state }) => `${name} ${state}${name === thisNode ? ' (this node)' : ''}`)],
-    ['readiness', readinessLines(report, terminal)],
-    ['resources', members.map(resourceLine)],
-    ['services', serviceLines(report, terminal)],
-    [
-      'site units',
-      report.units.map(({ unit, role, node }) => `${unit.padEnd(16)} ${role}${node ? ` on ${node}` : ''}`),
-    ],
-    ['data', dataLines(report, terminal)],
-    [
-      'replication',
-      report.replication.map((one) => coloured(terminal, one.inSync ? 'green' : 'red', replicationText(one))),
-    ],
-    ['retry timer', report.retry ? [retryTexts[report.retry]] : []],
-    ['last move', move ? moveLines(move) : []],
-    ['fenced', fencing.slice(0, shownEvents).map(fencingLine)],
-    // The command that ends a lock gets a line of its own.
-    ['degraded', yellow(degraded.flatMap((line) => line.split(/(?<=; end it:) /)))],
-    ['failed', red(failures)],
-    ['note', yellow(notes.flatMap((one) => render(one)))],
-    ['compute nodes', yellow(report.stuckBoots?.findings.flatMap((one) => render(one)) ?? [])],
-  ];
-  return rows
-    .flatMap(([label, lines]) => lines.map((line, at) => `${(at === 0 ? label : '').padEnd(labelWidth)}${line}\n`))
-    .join('');
+  const { state, nodes, thisNode, lastMove } = report;
+  const notes = report.notes.map((note): Finding => ({ ...finding('warning', ''), ...note }));
+  const once = reasonsOnce(notes);
+  const rows: Readonly<Record<string, readonly Line[]>> = {
+    'management node': [headline(report, now)],
+    degraded: report.degraded.map(once).map(reasonFinding),
+    // In an outage, a note has the next step.
+    failed: report.failures
+      .map(once)
+      .map((text) => (state === 'running' ? finding('warning', `${text} ${seeCheck}`) : finding('problem', text))),
+    note: notes,
+    'compute nodes': report.stuckBoots?.findings ?? [],
+    nodes: [nodes.map(({ name, state }) => `${name} ${state}${name === thisNode ? ' (this node)' : ''}`).join('; ')],
+    readiness: report.readiness.map((one) => readinessFinding(one, notes)),
+    resources:
+      state === 'unknown'
+        ? []
+        : [
+            byState(
+              report.members.map((one) => [placeText(one), one.id]),
+              true,
+            ),
+          ],
+    services: serviceMessages(report),
+    'site units': [byState(report.units.map((one) => [placeText(one), one.unit]))],
+    data: [dataMessage(report)],
+    replication: report.replication.map((one) => finding(one.inSync ? 'ok' : 'warning', replicationText(one))),
+    'retry timer': report.retry ? [retryTexts[report.retry]] : [],
+    'last move': lastMove ? [once(moveLines(lastMove).join('\n'))] : [],
+    fenced: report.fencing.slice(0, shownEvents).map(fencingLine),
+  };
+  const entries = Object.entries(rows).flatMap(([label, messages]) =>
+    messages.map((message) => {
+      const lines = render(message, { label: label.padEnd(labelWidth), width: proseWidth(terminal) });
+      if (typeof message === 'string') return { rank: 0, lines };
+      const { severity } = message;
+      return {
+        rank: severities.indexOf(severity),
+        lines: lines.map((line) => coloured(terminal, colours[severity], line)),
+      };
+    }),
+  );
+  const sorted = [...entries.slice(0, 1), ...entries.slice(1).sort((one, other) => other.rank - one.rank)];
+  return `${sorted.flatMap(({ lines }) => lines).join('\n')}\n`;
 }
 
-function headline(report: StatusReport, terminal: Terminal, now: Date): string {
+/** Returns a function that leaves only the id of an exit reason that it has seen before, or that is in one of the `notes`. */
+function reasonsOnce(notes: readonly Finding[]): (text: string) => string {
+  const said = notes.map(({ evidence }) => evidence);
+  return (text) => {
+    const [reason, id] = /(\[[a-z-]+\]) .*/.exec(text) ?? [];
+    const isRepeated = reason && said.some((one) => one.includes(reason));
+    said.push(text);
+    return isRepeated ? text.replace(reason, `${id} as above`) : text;
+  };
+}
+
+function headline(report: StatusReport, now: Date): Finding {
   const { state, hostname, address, activeNode, since, clusterProblem } = report;
   const name = hostname ? `${hostname}${address ? ` (${address})` : ''}` : (address ?? '');
   const texts: Readonly<Record<GroupState, string>> = {
-    running: `runs on ${activeNode}${since === undefined ? '' : ` since ${localTime(since)} (${agoText(since, now)})`}`,
+    running: `runs on ${activeNode}${since === undefined ? '' : ` since ${localTime(since)} (${ageText(Math.max(0, now.getTime() / 1000 - since))})`}`,
     partly: report.members.some(isInTransition)
       ? 'is starting or stopping'
       : 'is incomplete: some resources of the group are not started',
@@ -96,7 +131,7 @@ function headline(report: StatusReport, terminal: Terminal, now: Date): string {
     unregistered: `none: the cluster has no group g-xcat (${absenceText(report)})`,
     unknown: `is unknown: ${clusterProblem}`,
   };
-  return coloured(terminal, state === 'running' ? 'green' : 'red', `${name ? `${name} ` : ''}${texts[state]}`);
+  return finding(state === 'running' ? 'ok' : 'problem', `${name} ${texts[state]}`.trim());
 }
 
 /** Explains why the group is not registered. If this node is set up, a removal is under way, or it was set up by an earlier release. */
@@ -113,22 +148,47 @@ export function moveLines({ at, from, to, why, course }: LastMove): string[] {
   return [`${localTime(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `${moments.join(' → ')} s`];
 }
 
-/** A reason that is among the notes is not repeated in full. */
-function readinessLines({ readiness, notes }: StatusReport, terminal: Terminal): string[] {
-  const reasonLines = (reason: Finding) =>
-    notes.some(({ evidence }) => evidence.includes(reason.evidence))
-      ? [`${reason.evidence} (see the note)`]
-      : render(reason);
-  return readiness.flatMap((one) => [
-    coloured(terminal, one.reasons.length > 0 ? 'red' : one.state === 'ready' ? 'green' : 'yellow', readinessText(one)),
-    ...[...one.reasons.flatMap(reasonLines), ...one.remarks].map((line) => `  ${line}`),
-  ]);
+/** A passive node's verdict in a line. `check` shows each of its reasons on every node, with the remedy. */
+function readinessFinding(readiness: Readiness, notes: readonly Finding[]): Finding {
+  const { node, state, reasons, remarks } = readiness;
+  const verdict = [readinessText(readiness), ...remarks].join('; ');
+  if (reasons.length === 0) return finding(state === 'ready' && remarks.length === 0 ? 'ok' : 'unknown', verdict);
+  const others = reasons.filter(({ evidence }) => !notes.some((note) => note.evidence.includes(evidence)));
+  const why = others.length > 0 ? `: ${reasonsText(others)} ${seeCheck}` : ' (see the note)';
+  return finding('warning', `${node} ${stateTexts[state]}${why}`);
 }
 
-function resourceLine({ id, role, node, since, managed }: StatusReport['members'][number]): string {
-  const place = node === undefined ? '' : ` on ${node}`;
-  const time = since === undefined ? '' : ` since ${localTime(since)}`;
-  return `${id.padEnd(16)} ${role}${place}${time}${managed ? '' : ' (not managed)'}`;
+/** What the findings of these comparisons count. */
+const differing: Readonly<Record<string, string>> = {
+  'nodes-files': 'file',
+  'nodes-plugins': 'file',
+  'nodes-synclists': 'file',
+  'nodes-routes': 'route',
+};
+
+/** Gives the first reason that is no difference between the hosts, or else counts those. Earlier releases send no parts to count. */
+function reasonsText(reasons: readonly Finding[]): string {
+  const kindOf = ({ id = '', severity, parts }: Finding) => (parts && severity === 'warning' && differing[id]) || '';
+  const first = reasons.find((one) => !kindOf(one));
+  if (first)
+    return `${shortened(first.summary ?? first.evidence, 150)}${reasons.length > 1 ? `, and ${reasons.length - 1} more` : ''}`;
+  const counts = [...groupedBy(reasons, kindOf)].map(([kind, alike]) => {
+    const listed = alike.flatMap(partsOf).filter(({ severity }) => severity === 'warning');
+    const count = listed.reduce((sum, { summary = '1' }) => sum + Number.parseInt(summary, 10), 0);
+    return `${count} ${kind}${count === 1 ? '' : 's'}`;
+  });
+  return `${counts.join(' and ')} ${/^1 \w+$/.test(counts.join()) ? 'differs' : 'differ'}`;
+}
+
+/** Lists names after their state, as in "started on mn1: a, b; stopped: c". `orAll`: a state that all share needs no names. */
+function byState(items: readonly (readonly [state: string, name: string])[], orAll = false): string {
+  const groups = [...groupedBy(items, ([state]) => state)];
+  if (orAll && groups.length === 1) return `all ${groups[0]?.[0]}`;
+  return groups.map(([state, alike]) => `${state}: ${alike.map(([, name]) => name).join(', ')}`).join('; ');
+}
+
+function placeText({ role, node, managed }: { role: string; node: string | undefined; managed?: boolean }): string {
+  return `${role.toLowerCase()}${node ? ` on ${node}` : ''}${managed === false ? ' (not managed)' : ''}`;
 }
 
 function fencingLine(event: StatusReport['fencing'][number]): string {
@@ -136,49 +196,32 @@ function fencingLine(event: StatusReport['fencing'][number]): string {
   return `${eventTimeText(event)}: ${action} of ${target}: ${isConfirmation(event) ? 'confirmed by an administrator' : status}`;
 }
 
-function serviceLines({ state, services, members, activeNode, thisNode }: StatusReport, terminal: Terminal): string[] {
-  if (services.length === 0) {
+/** What no monitor has reported yet, then all services by state. */
+function serviceMessages({ state, services, members, degraded, activeNode, thisNode }: StatusReport): Line[] {
+  if (services.length === 0)
     return state === 'running' && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
-  }
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
-  const down = (problem: string) =>
-    isChanging
-      ? coloured(terminal, 'yellow', 'not up: the group is starting or stopping')
-      : coloured(terminal, 'red', problem.replace(/; end it: .*/, '; see "degraded"'));
-  return services.flatMap(({ name, units, problem, notice }) => {
-    const how = problem === undefined ? coloured(terminal, 'green', 'runs') : down(problem);
-    const line = `${name.padEnd(16)} ${how} (${units.join(', ')})`;
-    return notice ? [line, coloured(terminal, 'yellow', `  ${notice}`)] : line;
-  });
+  const texts = services.flatMap((one) => [(!isChanging && one.problem) || [], one.notice ?? []].flat());
+  const unreported = texts.filter((text) => !degraded.some((line) => line.includes(text))).map(reasonFinding);
+  const down = isChanging ? 'not up while the group is starting or stopping' : 'faulty';
+  return [...unreported, byState(services.map(({ name, problem }) => [problem ? down : 'running', name]))];
 }
 
-function dataLines(report: StatusReport, terminal: Terminal): string[] {
-  const { directory, owner, storageProblem, activeNode, mountedElsewhere } = report;
-  if (directory === undefined) return [];
-  if (storageProblem !== undefined) return [coloured(terminal, 'red', storageProblem)];
-  if (mountedElsewhere) return [`${directory}: not mounted here; the cluster mounts it on the active node`];
-  const text = owner ? `${owner.state} by ${owner.node}` : 'no owner record found';
-  const isRight =
-    activeNode === undefined || owner === undefined || (owner.state === 'held' && owner.node === activeNode);
-  return [
-    `${directory}: ${isRight ? text : coloured(terminal, 'red', `${text}, although the cluster has the group on ${activeNode}`)}`,
-  ];
-}
-
-function agoText(seconds: number, now: Date): string {
-  const past = Math.max(0, Math.round(now.getTime() / 1000 - seconds));
-  const units: readonly (readonly [string, number])[] = [
-    ['days', 86_400],
-    ['h', 3600],
-    ['min', 60],
-  ];
-  const [name, size] = units.find(([, length]) => past >= 2 * length) ?? ['s', 1];
-  return `${Math.floor(past / size)} ${name}`;
+function dataMessage({ directory, owner, storageProblem, activeNode, mountedElsewhere }: StatusReport): Line {
+  if (directory === undefined) return '';
+  if (storageProblem !== undefined) return finding('problem', `${storageProblem} ${seeCheck}`);
+  if (mountedElsewhere) return `${directory}: not mounted here; the cluster mounts it on the active node`;
+  if (!owner) return `${directory}: no owner record found`;
+  const text = `${directory}: ${owner.state} by ${owner.node}`;
+  const isRight = activeNode === undefined || (owner.state === 'held' && owner.node === activeNode);
+  return isRight ? text : finding('problem', `${text}, although the cluster has the group on ${activeNode}`);
 }
 
 /** Formats the status as JSON. Times are in ISO 8601, and unknown values are null. */
 export function statusAsJson(report: StatusReport): string {
   const { since, members, lastMove, stuckBoots, ...rest } = report;
+  const seconds = elapsedSeconds(lastMove?.course ?? []).map((text) => text && Number(text));
+  const course = lastMove?.course.map(({ event, at }, index) => ({ event, at: isoTime(at), seconds: seconds[index] }));
   const whole = {
     ...rest,
     notes: report.notes.map((note) => findingText(note)),
@@ -191,19 +234,10 @@ export function statusAsJson(report: StatusReport): string {
     })),
     since: isoTime(since),
     members: members.map((resource) => ({ ...resource, since: isoTime(resource.since) })),
-    lastMove: lastMove && { ...lastMove, at: isoTime(lastMove.at), course: courseAsJson(lastMove.course) },
+    lastMove: lastMove && { ...lastMove, at: isoTime(lastMove.at), course },
     stuckBoots: stuckBoots && { ...stuckBoots, findings: stuckBoots.findings.map((one) => findingText(one)) },
   };
   return `${JSON.stringify(whole, (_key, value: unknown) => (value === undefined ? null : value), 2)}\n`;
-}
-
-function courseAsJson(course: readonly MoveEvent[]): object[] {
-  const seconds = elapsedSeconds(course);
-  return course.map(({ event, at }, index) => ({
-    event,
-    at: isoTime(at),
-    seconds: seconds[index] && Number(seconds[index]),
-  }));
 }
 
 function isoTime(seconds: number | undefined): string | null {

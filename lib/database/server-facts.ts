@@ -3,7 +3,7 @@ import { run } from '../host/programs/run';
 import { lastRunText, recentLogMs, unitError } from '../host/programs/unit-log';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { raceTimeout } from '../ocf/deadline';
-import type { Problem } from '../ocf/failure';
+import { commandMark, type Problem } from '../ocf/failure';
 import { isStorageWaiting } from '../xcat/attached';
 import type { DatabaseConnection } from '../xcat/cfgloc';
 import { sharedMistake } from './config-mistakes';
@@ -80,7 +80,7 @@ async function lockHolder(kind: ServerKind, connection: DatabaseConnection, cont
   const holders = [...stdout.matchAll(/^(\d+) (.+)$/gm)];
   const [, id, session] = holders[0] ?? [];
   const holds = holders.length > 1 ? `may hold a lock (1 of ${holders.length})` : 'holds a lock';
-  return id && `${session} ${holds}; end it: ${kind.endSessionCommand(id, connection)}`;
+  return id && `${session} ${holds}${commandMark}${kind.endSessionCommand(id, connection)}`;
 }
 
 async function whyDown({ kind, server, deadline }: ServerContext, start?: StartAttempt): Promise<DatabaseFacts> {

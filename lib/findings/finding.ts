@@ -154,5 +154,6 @@ export function sampleText(words: readonly string[], most?: number): string {
 
 export function ageText(seconds: number): string {
   if (seconds < 120) return `${Math.round(seconds)} s`;
+  if (seconds >= 2 * 86_400) return `${Math.round(seconds / 86_400)} days`;
   return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }

@@ -27,6 +27,9 @@ export function messageOf(error: unknown): string {
 /** Ends a text that was shortened. */
 export const ellipsis = ' ...';
 
+/** In a reason, precedes the command that repairs the fault. The command ends at the next semicolon. */
+export const commandMark = '; run: ';
+
 /** Shortens a text to `bytes` of UTF-8. It is cut after a word, unless even the first one is too long. */
 export function shortened(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;

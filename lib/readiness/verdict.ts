@@ -118,14 +118,15 @@ export function timerAdvice(host: string): Remedy {
   return ['see the timer and its last run', { command: `systemctl status ${compareTimer} xcatha-compare`, host }];
 }
 
-/** The verdict in a line, without its reasons. */
-export function readinessText({ node, state, ageSeconds }: Readiness): string {
+export const stateTexts = {
+  ready: 'is ready to fail over',
+  'not-ready': 'is not ready',
+  stale: 'has a stale verdict',
+  untested: 'has not been tested',
+};
+
+/** The verdict in a line, without its reasons. A node is not called ready beside a remark on what was not tested. */
+export function readinessText({ node, state, ageSeconds, remarks }: Readiness): string {
   const age = ageSeconds === undefined ? '' : ` (tested ${ageText(ageSeconds)} ago)`;
-  const texts = {
-    ready: 'is ready to fail over',
-    'not-ready': 'is not ready',
-    stale: 'has a stale verdict',
-    untested: 'has not been tested',
-  };
-  return `${node} ${texts[state]}${age}`;
+  return `${node} ${state === 'ready' && remarks.length > 0 ? 'has passed a partial test' : stateTexts[state]}${age}`;
 }

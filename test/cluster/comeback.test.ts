@@ -6,6 +6,7 @@ import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { haveFencingRefused, seeConflicts, testRandomFaults } from './scenarios/random-faults';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // The management node recovers unattended from transient faults, and a permanent one waits for the administrator.
 
@@ -27,7 +28,7 @@ test('the observer detects an address, attached data or writers on both nodes', 
 test('without the retry timer, the group recovers from a short switch outage', async (t) => {
   await setRetry('false');
   const active = await site.waitActive();
-  t.match((await active.exec(['xcatha-setup', 'status'])).stdout, /^retry timer +off /m);
+  t.match((await statusOn(active)).stdout, /^retry timer +off /m);
   await Promise.all(site.lab.nodes.map((node) => node.cutNetwork()));
   const waits = async () => (await journal(active, 'xcat-vip(xcat-vip)')).includes('waiting for a link');
   await waitUntil(waits, limitMs, 'the start waits for a link');
@@ -72,7 +73,7 @@ test('in maintenance mode, with these failures on record, nothing changes the CI
 test('the retry timer then brings the management node back, and logs that', async (t) => {
   const active = await site.waitActive(undefined, limitMs);
   t.match(await retryLog(), /clearing the fail count of xcat-vip on mn\d.*\[link-down\]/);
-  t.match((await active.exec(['xcatha-setup', 'status'])).stdout, /^retry timer +on: /m);
+  t.match((await statusOn(active)).stdout, /^retry timer +on: /m);
   await active.run(['crm_resource', '--cleanup']);
 });
 
@@ -133,7 +134,7 @@ test("a banned passive node takes over when the active node's storage hangs", as
   const there = site.other(here);
   await setStallTimeout(here, '15s');
   await there.run(['attrd_updater', '--name', 'fail-count-xcat-vip#start_0', '--update', 'INFINITY']);
-  const isReported = async () => (await here.exec(['xcatha-setup', 'status'])).stdout.includes('cannot fail over');
+  const isReported = async () => (await statusOn(here)).stdout.includes('cannot fail over');
   await waitUntil(isReported, limitMs, 'status reports the ban');
   await DeadStorage.at(here, site.directory);
   await site.waitActive(there.name, limitMs);

@@ -6,6 +6,7 @@ import { waitUntil } from '../lab/processes';
 import { check } from './support/check-results';
 import { drill, patienceMs } from './support/drill';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // goconserver on a pair, from the first makegocons to the removal. The real server runs if LAB_XCAT has it.
 
@@ -73,7 +74,7 @@ test('a pair is set up, whose first host has run goconserver but has no configur
 test('the server that the first makegocons starts is listed, and rcons connects', async (t) => {
   await shell(mn1, 'rm /shared/sessions; chdef cn1 cons=lab; makegocons');
   await servesConsole(t, mn1);
-  const isListed = async () => /goconserver +runs/.test((await mn1.exec(['xcatha-setup', 'status'])).stdout);
+  const isListed = async () => /^services .*running: [^;]*goconserver/m.test((await statusOn(mn1)).stdout);
   await t.resolves(waitUntil(isListed, 150_000, 'status lists it'));
 });
 

@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './support/check-results';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // Mistakes with xCAT's database server that the other node would share.
 
@@ -12,7 +13,7 @@ const file = '/etc/postgresql/15/main/conf.d/site.conf';
 let site: Site;
 let active: LabNode;
 
-const status = async (node = active) => (await node.exec(['xcatha-setup', 'status'])).stdout;
+const status = async (node = active) => (await statusOn(node)).stdout;
 const reports = (said: RegExp, node = active) =>
   waitUntil(async () => said.test(await status(node)), limitMs, `status says ${said}`);
 const deactivate = () => active.exec(['xcatha-failover', '--deactivate'], { timeoutMs: limitMs });

@@ -5,6 +5,7 @@ import { getLease, type Lease, namesOnly, renewLease } from './clients/dhcp-clie
 import { check } from './support/check-results';
 import { invocations } from './support/replacement-steps';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // ISC dhcpd on hosts that route for their nodes, and whose provisioning network is on bridges with different names. network.test.ts has Kea.
 
@@ -58,7 +59,7 @@ test('after the set-up, DHCP serves the bridge and names the virtual address onl
   await site.xcat(mn1, 'chdef', '-t', 'network', '-o', '10_89_0_0-255_255_255_0', ...second);
   t.match(await mn1.run([...site.setupCommand, '--dry-run']), /chdef -t site '?dhcpinterfaces=br0,eth1/);
   await site.setUp('mn1');
-  t.match(await mn1.exec(['xcatha-setup', 'status']), {
+  t.match(await statusOn(mn1), {
     code: 1,
     stdout: /mn2 is banned[\s\S]*run xcatha-setup on mn2/,
   });

@@ -2,6 +2,7 @@ import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { collectMail, commandsOfGuide, drill, hasConstraint, isBackHome, mails, signalledDrill } from './support/drill';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // Drills that do not pass, on a pair with Kea.
 
@@ -48,13 +49,14 @@ test('a drill from the passive node detects a service that runs but does not ser
   );
   await isBackHome(t, site, home);
   await passive.run(['rm', fault]);
-  const status = async () => (await home.exec(['xcatha-setup', 'status'])).stdout;
+  const status = async () => (await statusOn(home)).stdout;
   const noted = await status();
   t.match(
     noted,
-    new RegExp(`${passive.name} is not ready.*\n.*the last drill failed on .*: http: HEAD /install/: status 503`),
+    new RegExp(`${passive.name} is not ready: the last drill failed on .*: http: HEAD /install/: status 503`),
   );
-  await home.run(/^ +(crm_attribute .*)$/m.exec(noted)?.[1]?.split(' ') ?? ['false']);
+  const checked = await home.exec(['xcatha-setup', 'check'], { timeoutMs: 120_000 });
+  await home.run(/^ +(crm_attribute .*drill.*)$/m.exec(checked.stdout)?.[1]?.split(' ') ?? ['false']);
   t.notMatch(await status(), 'the last drill failed', 'the printed command clears it');
 });
 

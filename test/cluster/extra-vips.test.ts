@@ -155,7 +155,8 @@ test('addresses are added to a running pair, and no resource restarts', async (t
   t.match(await networkRow(active, '10.90.0.0'), third);
   await serves(t, all);
   await resolves(t, 'xcatmn-c', third);
-  t.match(await active.run(['xcatha-setup', 'status']), /xcat-vip-fd00-88--100 +Started/);
+  const { members } = JSON.parse(await active.run(['xcatha-setup', 'status', '--json']));
+  t.equal(members.find(({ id }) => id === 'xcat-vip-fd00-88--100')?.role, 'Started');
   t.notMatch(await active.run([...site.setupCommand, ...later, '--dry-run'], limit), 'to do');
   for (const node of site.lab.nodes) t.same(await problemsOf(node), [], node.name);
 });

@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { check } from './support/check-results';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // fence-xcatha powers nothing off, so its consent must never be all that a fencing level consists of.
 
@@ -30,7 +31,7 @@ test('pcs replaces a device, which leaves fence-xcatha alone in the level', asyn
     (await check(passive)).find((result) => result.id === 'fencing-devices'),
     { state: 'problem', evidence: `level 1 of ${active.name}` },
   );
-  t.match(await passive.exec(['xcatha-setup', 'status']), { code: 1, stdout: `${active.name} cannot be fenced` });
+  t.match(await statusOn(passive), { code: 1, stdout: `${active.name} cannot be fenced` });
 });
 
 test('with only fence-xcatha in the level, fencing of an isolated node fails and nothing takes over', async (t) => {

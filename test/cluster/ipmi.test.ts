@@ -7,6 +7,7 @@ import { check } from './support/check-results';
 import { quickStart } from './support/guide-commands';
 import { follow, prepareFencing, setUpPair } from './support/quick-start-steps';
 import type { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // A pair as the quick start sets it up, with the real fence_ipmilan. fence_lab stands in for a PDU.
 
@@ -116,7 +117,7 @@ function fencerLog(): Promise<string> {
 }
 
 async function status(node: LabNode): Promise<string> {
-  return (await node.exec(['xcatha-setup', 'status'])).stdout;
+  return (await statusOn(node)).stdout;
 }
 
 function statusWith(node: LabNode, words: string): Promise<string> {

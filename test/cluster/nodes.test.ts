@@ -2,6 +2,7 @@ import { type Test, test } from 'tap';
 import type { LabNode } from '../lab';
 import { problemsOf } from './support/check-results';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // Adding nodes with --nodes, one at a time.
 
@@ -21,7 +22,7 @@ test('a node can be added to --nodes later', async (t) => {
   await mn2.run(['crm', 'configure', 'location', 'noway', 'g-xcat', '-inf:', 'mn1']);
   // The group counts as starting until its first monitors have finished.
   await mn2.run(['crm_resource', '--wait', '--timeout=60'], { timeoutMs: 70_000 });
-  const status = await mn2.exec(['xcatha-setup', 'status']);
+  const status = await statusOn(mn2);
   t.match(status.stdout, /the management node cannot fail over: mn1 is banned by the constraint noway/);
   t.equal(status.code, 1);
   await mn2.run(['crm', 'configure', 'delete', 'noway']);

@@ -9,6 +9,7 @@ import { preamble, type Row, selectRows } from './ordinary-day/rows';
 import { liveIn } from './sites/hand-edited';
 import { serviceUnits } from './support/profile-names';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // What works on a single host works on the pair, and a mistake disrupts no more than it would there. Each row runs before the set-up and
 // after it. ROWS=new-hosts,dhcpd-typo selects rows.
@@ -127,7 +128,7 @@ function shell(node: LabNode, script: string): ReturnType<LabNode['exec']> {
 }
 
 async function status(node: LabNode): Promise<string> {
-  return (await node.exec(['xcatha-setup', 'status'], { timeoutMs: 120_000 })).stdout;
+  return (await statusOn(node)).stdout;
 }
 
 /** Waits, because the report may come from a monitor of depth 0, which keeps its interval. */

@@ -3,6 +3,7 @@ import type { LabNode } from '../lab';
 import { waitUntil } from '../lab/processes';
 import { mainPid } from './support/main-pid';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // A site's own paths and units: --share and --unit.
 
@@ -142,7 +143,7 @@ test('the second node needs the same uid, and no options', async (t) => {
   for (const unit of ['jobd', 'web', 'web.socket']) {
     t.strictSame([await state(mn1, 'is-active', unit), await state(mn2, 'is-active', unit)], ['inactive', 'active']);
   }
-  t.match(await mn1.exec(['xcatha-setup', 'status']), { code: 0, stdout: /site units +jobd +Started on mn2/ });
+  t.match(await statusOn(mn1), { code: 0, stdout: /site units +started on mn2: .*jobd/ });
 });
 
 test('a socket that is enabled again is reported, and the set-up repairs that', async (t) => {
@@ -227,7 +228,7 @@ test('logs that rsyslog keeps open are shared, and a unit that one node lacks do
   t.match(await mn1.readFile(site.directory + log), /before[\s\S]*shared[\s\S]*moved/);
   t.notMatch(await mn1.readFile(site.directory + log), /passive|local$/m);
   t.equal(await state(mn1, 'is-active', 'jobd'), 'active');
-  t.match(await mn1.exec(['xcatha-setup', 'status']), { code: 1, stdout: /runs on mn1[\s\S]*report does not run/ });
+  t.match(await statusOn(mn1), { code: 1, stdout: /runs on mn1[\s\S]*report does not run/ });
   await mn1.run(['crm_resource', '--restart', '--resource', 'xcat-services'], patient);
   await idle(mn1);
   t.strictSame(site.holders(), ['mn1'], 'not even when xcatd restarts');

@@ -2,6 +2,7 @@ import { test } from 'tap';
 import type { LabNode } from '../lab';
 import { runInLostSession } from './support/lost-session';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // A large management node is set up on a file system that the cluster mounts. No data may be lost or altered.
 
@@ -109,7 +110,7 @@ test('a set-up that is killed during the copy resumes and makes an exact copy', 
     / are off until mn2 .*before that, run here:\n +umount \/srv\/xcat\n +and there:\n.* then mount -t ext4 /,
   );
   await node.run(['crm_resource', '--wait', '--timeout=60s'], limit);
-  t.match(await node.exec(['xcatha-setup', 'status']), {
+  t.match(await statusOn(node), {
     code: 2,
     stdout: /stays stopped[\s\S]*move the storage to mn2/,
   });

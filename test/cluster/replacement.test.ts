@@ -15,6 +15,7 @@ import {
   verify,
 } from './support/replacement-steps';
 import { Site } from './support/site';
+import { statusOn } from './support/status-text';
 
 // A host is replaced under its old name, where only the active node has the shared disk mounted. Then the disk is lost.
 
@@ -74,8 +75,7 @@ test('a pair with --device loses a host, and then its disk', async (t) => {
     await joinCluster(site, mn1, mn2);
     for (const path of agents) await mn2.run(['mv', path.replace(/.*\//, '/root/'), path]);
     const reason = /mn2 cannot take over, because the last probe there found xcat-vip.* "not installed"/;
-    for (const node of site.lab.nodes)
-      t.match(await node.exec(['xcatha-setup', 'status']), { code: 1, stdout: reason });
+    for (const node of site.lab.nodes) t.match(await statusOn(node), { code: 1, stdout: reason });
     t.match((await problemsOf(mn1)).join('\n'), reason);
     t.match((await problemsOf(mn2)).join('\n'), /^data-set: this node belongs to no data set/m);
   });

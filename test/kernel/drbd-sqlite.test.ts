@@ -1,5 +1,6 @@
 import { test } from 'tap';
 import { invocations } from '../cluster/support/replacement-steps';
+import { statusOn } from '../cluster/support/status-text';
 import { guestDisks, type LabNode } from '../lab';
 import { addDisklessResource, blankPair, drbdStateOn, rejoin, signatures, waitReplicated } from './drbd-pair';
 import { prepareWrites, verifyWrites, writeAndCut } from './durability';
@@ -43,7 +44,7 @@ test('a pair on DRBD, from blank disks to its removal', async (t) => {
     t.equal(await site.lab.cluster.activeNode('xcat-services'), first.name, 'the first node serves alone');
     await slowMonitors(first, (operation) => !watchesStorage(operation));
     await site.defineComputeNode(first, 'cn3', 13);
-    t.match(await first.exec(['xcatha-setup', 'status'], limit), { code: 1, stdout: /run xcatha-setup on mn2/ });
+    t.match(await statusOn(first, limit.timeoutMs), { code: 1, stdout: /run xcatha-setup on mn2/ });
     const started = await invocations(site, first);
     await killAt(second, 'DRBD replicates.*Passed');
     t.comment(await second.run(['xcatha-setup'], limit));

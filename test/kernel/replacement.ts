@@ -9,6 +9,7 @@ import {
   takeOver,
 } from '../cluster/support/replacement-steps';
 import type { Site } from '../cluster/support/site';
+import { statusOn } from '../cluster/support/status-text';
 import { guestDisks, type LabNode } from '../lab';
 import { waitReplicated } from './drbd-pair';
 
@@ -43,7 +44,7 @@ export async function replaceHost(t: Test, site: Site, active: LabNode, isRename
   await host.boot();
   await joinCluster(site, active, host, name);
   await host.run(['mv', '/root/agents', agents]);
-  t.match(await active.exec(['xcatha-setup', 'status'], limit), { code: 1, stdout: /last probe there found xcat-vip/ });
+  t.match(await statusOn(active, limit.timeoutMs), { code: 1, stdout: /last probe there found xcat-vip/ });
 
   t.comment(await host.run(setupCommand(host, name), limit));
   await waitReplicated(active);

@@ -1,5 +1,6 @@
 import { backups, tablesOf } from '../cluster/support/backup-steps';
 import type { Site } from '../cluster/support/site';
+import { statusOn } from '../cluster/support/status-text';
 import { waitUntil } from '../lab/processes';
 import { limit, saved } from './ground';
 import { SecondNode } from './second-node';
@@ -68,7 +69,7 @@ export class RestoringNode extends SecondNode {
     const { node, site } = this;
     const complaints: string[] = [];
     for (const one of site.lab.nodes) {
-      const { stdout } = await one.exec(['xcatha-setup', 'status'], limit);
+      const { stdout } = await statusOn(one, limit.timeoutMs);
       if (/resource start/.test(stdout) || !/xcatha-setup rollback/.test(stdout))
         complaints.push(`status on ${one.name}: ${stdout}`);
     }

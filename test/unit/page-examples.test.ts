@@ -1,19 +1,13 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { test } from 'tap';
-import { buildStatusReport } from '../../lib/check/status/report';
-import { describeResults } from '../../lib/cli/check';
 import { describeDrill } from '../../lib/cli/drill';
 import { describePlan } from '../../lib/cli/plan';
-import { describeStatus } from '../../lib/cli/status';
-import { emptyLog } from '../../lib/cluster/state/log';
-import { checked, goodFacts } from './check/samples';
 import { sampleContext } from './setup/samples';
 import { sourceTree } from './support';
 
 // The manual's examples of output must be what the commands would print.
-
-const plain = { write: () => {}, interactive: false, colour: false, columns: 80 };
 
 /** The output in a page's console block. */
 function exampleIn(page: string): string {
@@ -22,37 +16,49 @@ function exampleIn(page: string): string {
   return output;
 }
 
+/** The manual has other addresses than the recorded pair, and need not follow the number of checks. */
+const asInManual = (text: string) => text.replaceAll('10.88.0.', '10.0.0.').replace(/\d+ (?=checks|skipped|ok)/g, '');
+
+const transcripts = readdirSync(join(sourceTree, 'test/unit/transcripts'))
+  .filter((name) => name.endsWith('.txt'))
+  .sort()
+  .map((name) => asInManual(readFileSync(join(sourceTree, 'test/unit/transcripts', name), 'utf8')));
+
 test('the README shows the status of a healthy pair', async (t) => {
-  const report = buildStatusReport({
-    ...(await goodFacts()),
-    log: emptyLog,
-    readiness: [{ node: 'mn2', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] }],
-    retrying: { known: undefined },
-    leaseWaits: { known: [] },
-    isRetryTimerActive: { known: true },
-  });
-  const since = new Date(2026, 11, 28, 11, 41, 30).getTime() / 1000;
-  const example = exampleIn('README.md');
-  const onFirstNode = {
-    ...report,
-    address: '10.0.0.100',
-    directory: '/shared/xcat',
-    thisNode: 'mn1',
-    activeNode: 'mn1',
-    since,
-    owner: { ...report.owner, node: 'mn1' },
-    members: report.members.map((member) => ({ ...member, node: 'mn1', since })),
-    services: [...example.matchAll(/(\w+) +runs \((.*)\)/g)].map(([, name, unit]) => ({ name, units: [unit] })),
-    lastMove: undefined,
-    fencing: [],
-  };
-  t.equal(example, describeStatus(onFirstNode, plain, new Date((since + 180) * 1000)));
+  t.equal(`$ xcatha-setup status\n${exampleIn('README.md')}`, transcripts[0].split('\n$ xcatha-setup check')[0]);
 });
 
 test('the list of checks shows a warning as check prints it', async (t) => {
-  const facts = await goodFacts({ time: { known: { service: 'chrony', synchronised: false } } });
-  const withoutCounts = (text: string) => text.replace(/\d+ (?=checks|skipped|ok)/g, '');
-  t.equal(withoutCounts(exampleIn('docs/checks.md')), withoutCounts(describeResults(checked(facts), plain, 'found')));
+  const example = `$ xcatha-setup check\n${asInManual(exampleIn('docs/checks.md'))}`;
+  t.ok(
+    transcripts.some((one) => one.endsWith(example)),
+    example,
+  );
+});
+
+test('each sample of status in the manual consists of whole entries of one transcript', async (t) => {
+  const labels =
+    'management node|degraded|failed|note|compute nodes|nodes|readiness|resources|services|data|replication|last move|fenced';
+  const samples = new RegExp(`(?<=^\\$ xcatha-setup status\\n)[^$\`]+|^ {4}(${labels}) {2,}.*\\n( {5,}.*\\n)*`, 'gm');
+  const entriesOf = (text: string) =>
+    text
+      .trimEnd()
+      .split(/\n(?=\S)/)
+      .map((entry) => entry.trimEnd());
+  const pages = readdirSync(join(sourceTree, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) =>
+    name.endsWith('.md'),
+  );
+  const found = pages.flatMap((page) => readFileSync(join(sourceTree, 'docs', page), 'utf8').match(samples) ?? []);
+  t.ok(found.length > 5, 'the samples are recognised');
+  for (const sample of found) {
+    const entries = entriesOf(sample.startsWith(' ') ? sample.replace(/^ {4}/gm, '') : sample);
+    const isFrom = (transcript: string) =>
+      isDeepStrictEqual(
+        entriesOf(transcript).filter((entry) => entries.includes(entry)),
+        entries,
+      );
+    t.ok(transcripts.some(isFrom), sample);
+  }
 });
 
 test("the example plan has the set-up's steps, in their order and format", async (t) => {

@@ -273,7 +273,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     !(activeNode ?? absentNode) && !isGroupInTransition(cluster) && failed.length > 0 && !outdatedSurvivor(cluster);
   const givenUp = {
     evidence: 'not all resources are started, after failures',
-    remedy: remedy`to let the cluster try again, clear the fail counts: ${cleanup}`,
+    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${cleanup}`,
   };
   const general = [
     ...startObstacles(cluster, found),

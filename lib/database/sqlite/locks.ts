@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { commandLine, openFiles, programName } from '../../host/programs/processes';
-import { attempt, type Problem } from '../../ocf/failure';
+import { attempt, commandMark, type Problem } from '../../ocf/failure';
 import { namesOfPath } from '../../xcat/attached';
 import { configurationDirectory } from '../../xcat/layout';
 
@@ -18,7 +18,7 @@ export function lockHolder(): Problem | undefined {
     const command = `grep -qs ^lock: /proc/${pid}/fdinfo/${table.fd} && kill ${pid}`;
     return {
       id: 'db-locked',
-      message: `${programName(pid)} holds a lock on ${basename(table.target)}; end it: ${command}`,
+      message: `${programName(pid)} holds a lock on ${basename(table.target)}${commandMark}${command}`,
     };
   }
   return undefined;

@@ -1,11 +1,21 @@
 import { groupFailures } from '../../cluster/state/failures';
 import { failedText, isStarted, whyUnknown } from '../../cluster/state/situation';
-import { mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
+import { commandMark, ellipsis } from '../../ocf/failure';
 import { NotApplicable } from '../fact';
 import { type Check, check, isGroupInTransition, obstaclesFor, registeredCluster, storageOrSkip } from '../questions';
 import { cleanupWithStorage } from './placement-causes';
 import { outdatedSurvivor } from './replication';
+
+/** Makes a step of the command that an agent's reason may carry. Only the node that wrote the reason has the rest of one that was cut. */
+export function reasonFinding(reason: string): Finding {
+  const [cause = '', rest] = reason.split(commandMark);
+  if (rest === undefined) return { severity: 'warning', evidence: reason };
+  const [whole = '', ...others] = rest.split('; ');
+  const command = whole.endsWith(ellipsis) ? 'xcatha-setup status' : whole;
+  return warning([cause, ...others].join('; '), ['on the active node, run', { command }]);
+}
 
 /** Checks of the group's runtime state. */
 export const runningChecks: readonly Check[] = [
@@ -50,9 +60,9 @@ export const runningChecks: readonly Check[] = [
     if (said.length === 0) return ok('no monitor reports it');
     const obstacles = obstaclesFor('group-degraded', facts);
     if (obstacles.length > 0) return mergeFindings(...obstacles);
-    return warning(
-      said.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`).join('; '),
-      'docs/exit-reasons.md explains the id in brackets',
+    const found = said.map(({ resource, node, reason }) => reasonFinding(`${resource} on ${node}: ${reason}`));
+    return mergeFindings(
+      ...found.map((one) => ({ remedy: 'docs/exit-reasons.md explains the id in brackets', ...one })),
     );
   }),
   check('group-owner', 'the owner record names the node where the group runs', (facts) => {

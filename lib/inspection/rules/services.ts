@@ -7,6 +7,7 @@ import { flushUnit } from '../../shared-data/flush';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../questions';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
+import { reasonFinding } from './running';
 import { managedUnitStarters } from './unit-starters';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
@@ -42,10 +43,8 @@ export const serviceChecks: readonly Check[] = [
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has started none yet');
     const wrong = services.flatMap(({ problem: why }) => why ?? []);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
-    return problem(
-      wrong.join('; '),
-      'see xcat-services in docs/exit-reasons.md, and the status of the unit in systemd',
-    );
+    const advice = 'see xcat-services in docs/exit-reasons.md, and the status of the unit in systemd';
+    return mergeFindings(...wrong.map(reasonFinding).map(({ evidence, remedy = advice }) => problem(evidence, remedy)));
   }),
   check('services-installed', 'this node has the package of each service that the management node runs', (facts) => {
     settingsOrSkip(facts);

@@ -6,6 +6,7 @@ import { waitUntil } from '../../lab/processes';
 import { countedFailures } from '../ordinary-day/monitors';
 import { serviceUnits } from '../support/profile-names';
 import { members } from '../support/site';
+import { statusOn } from '../support/status-text';
 import type { Scene } from './causes';
 
 export const limit = { timeoutMs: 600_000 };
@@ -60,7 +61,7 @@ async function statusBecomes(
 ): Promise<string> {
   let status = { code: -1, stdout: '' };
   const isAccepted = async () => {
-    status = await node.exec(['xcatha-setup', 'status'], limit);
+    status = await statusOn(node, limit.timeoutMs);
     return accepts(status);
   };
   await waitUntil(isAccepted, 120_000, what).catch(() => undefined);

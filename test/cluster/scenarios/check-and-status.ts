@@ -6,6 +6,7 @@ import { quietSeeds, repairedSeeds, runOnSeedNode, type Seed } from '../faults/c
 import { check, type Finding } from '../support/check-results';
 import type { Scenarios, Site } from '../support/site';
 import { settledSnapshot, wholeSnapshot } from '../support/snapshots';
+import { statusOn } from '../support/status-text';
 
 // xcatha-setup check and status on a running pair: a healthy pair passes, and each defect is reported by its own check.
 
@@ -15,7 +16,7 @@ const notInLab = ['time-synchronised', 'fencing-tie'];
 /** Before the set-up, check reports no problem. */
 export async function isFresh(t: Test, node: LabNode): Promise<void> {
   t.same(named(await check(node)), ['time-service']);
-  const status = await node.exec(['xcatha-setup', 'status']);
+  const status = await statusOn(node);
   t.equal(status.code, 2);
   t.match(status.stdout, /^management node {2}none: the cluster has no group g-xcat/);
 }
@@ -52,7 +53,7 @@ async function isGreen(t: Test, site: Site): Promise<void> {
     const result = await node.exec(['xcatha-setup', 'check']);
     t.equal(result.code, 1, "check warns of the lab's limitations");
     t.same(named(await check(node)), [], node.name);
-    const status = await node.exec(['xcatha-setup', 'status']);
+    const status = await statusOn(node);
     t.equal(status.code, 0, status.stdout);
     t.match(
       status.stdout,
@@ -95,11 +96,11 @@ async function nameDegraded(t: Test, site: Site): Promise<void> {
   const degraded = async () => named(await check(active)).includes('group-degraded');
   await waitUntil(degraded, 60_000, 'the cluster says that it is degraded');
   t.same(named(await check(active)), ['group-degraded', 'services-running']);
-  const status = await active.exec(['xcatha-setup', 'status']);
+  const status = await statusOn(active);
   t.equal(status.code, 1);
   t.match(status.stdout, /\ndegraded +xcat-network on .*: \[service-degraded\] http: .*\n/);
   await active.run(['systemctl', 'start', 'apache2']);
-  const well = async () => !(await active.exec(['xcatha-setup', 'status'])).stdout.includes('\ndegraded ');
+  const well = async () => !(await statusOn(active)).stdout.includes('\ndegraded ');
   await waitUntil(well, 60_000, 'the same monitor says that all is well again');
   t.same(named(await check(active)), [], 'the earlier finding is cleared');
   await active.run(['crm_resource', '--cleanup', '-r', 'xcat-network']);
@@ -143,7 +144,7 @@ async function reportsStoppedCluster(t: Test, site: Site): Promise<void> {
     rows.filter(({ state }) => state === 'problem').map(({ id }) => id),
     ['cluster-running'],
   );
-  const status = await passive.exec(['xcatha-setup', 'status']);
+  const status = await statusOn(passive);
   t.equal(status.code, 2);
   t.match(status.stdout, /is unknown: the cluster does not answer on this node/);
   t.same(named(await check(active)), ['cluster-nodes'], 'the active node reports the offline node');

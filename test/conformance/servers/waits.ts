@@ -41,8 +41,7 @@ async function locks(t: Test, agents: AgentNode, server: ServerUnderTest): Promi
     await waitUntil(isNamed, 120_000, 'the monitor has an answer');
     const situation = faulty(server, "a forgotten session holds a lock on xCAT's tables");
     fault(t, locked, { ...situation, action: 'monitor 10', code: 190, id: 'db-locked' });
-    const [, command = 'false'] =
-      /idle session of \w+ holds a lock; end it: (.*)/.exec(locked.reason.slice(0, 128)) ?? [];
+    const [, command = 'false'] = /idle session of \w+ holds a lock; run: (.*)/.exec(locked.reason.slice(0, 128)) ?? [];
     await node.run(['sh', '-c', command]);
     if (chain.length < 3) succeeds(t, await monitor(agents, server, 10), `after ${command}`);
     else t.not((await monitor(agents, server, 10)).reason, locked.reason, 'the head of the chain has been ended');

@@ -93,7 +93,7 @@ test('xcat-services learns which session holds a lock, and whether that is certa
   const why = () => databaseFor('mariadb').whyWaiting(context());
   t.equal(await why(), undefined);
   server.holders = '7 idle session of root\n';
-  t.match(await why(), { id: 'db-locked', message: /^idle session of root holds a lock; end it: \w+ -e 'KILL 7'$/ });
+  t.match(await why(), { id: 'db-locked', message: /^idle session of root holds a lock; run: \w+ -e 'KILL 7'$/ });
   server.holders += '9 busy session of slurm\n';
   t.match(await why(), { id: 'db-locked', message: /root may hold a lock \(1 of 2\)/ });
   [server.holders, server.answer] = ['', () => noAnswer];
@@ -117,7 +117,7 @@ test("the holder of an SQLite table's lock is named, unless it is xcatd", async 
   writeFileSync('/proc/72/fdinfo/3', 'lock: 2');
   t.match(await why(), {
     id: 'db-locked',
-    message: /holds a lock on nodelist.sqlite; end it: grep .*\/72\/fdinfo\/3 && kill 72$/,
+    message: /holds a lock on nodelist.sqlite; run: grep .*\/72\/fdinfo\/3 && kill 72$/,
   });
 });
 

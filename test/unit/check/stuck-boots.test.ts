@@ -61,7 +61,7 @@ test('check and status name the stuck nodes with the command, and the exit code 
   });
   t.match(
     text,
-    /\ncompute nodes +3 nodes have not advanced .*\n.*\n +to do: reset them.*:\n +if .* then rpower 'cn\[1-2\],cn4' boot; else .*; fi\n$/,
+    /\ncompute nodes +3 nodes have not advanced .*\n.*\n +to do: reset them.*:\n +if .* then rpower 'cn\[1-2\],cn4' boot; else .*; fi\nnodes /,
   );
   t.strictSame(json.toReset, ['cn1', 'cn2', 'cn4']);
   t.strictSame(json.toInspect, []);

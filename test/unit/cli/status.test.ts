@@ -4,7 +4,7 @@ import { buildStatusReport, type StatusReport, statusCode } from '../../../lib/c
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { problem } from '../../../lib/findings/finding';
+import { mergeFindings, problem, warning } from '../../../lib/findings/finding';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { clusterOf, type Edits, goodFacts, lossForecast, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
@@ -47,14 +47,14 @@ test('status shows the active node, the last move and the fencing after the peer
   const text = describeStatus(fenced, plain, now);
   t.match(
     text,
-    /^management node {2}xcatmn \(10\.88\.0\.100\) runs on mn1 since 2026-11-25 \d\d:\d\d:\d\d \(3 min\)\n/,
+    /^management node {2}xcatmn \(10\.88\.0\.100\) runs on mn1 since 2026-11-25 \d\d:\d\d:\d\d \(4 min\)\n/,
   );
-  t.match(text, /\nnodes +mn1 online \(this node\)\n +mn2 offline\n/);
-  t.match(text, /\nresources +xcat-vip +Started on mn1 since /);
+  t.match(text, /\nnodes +mn1 online \(this node\); mn2 offline\n/);
+  t.match(text, /\nresources +all started on mn1\n/);
   t.match(text, /\nlast move +2026-11-25 .* from mn2 to mn1: mn2 was fenced/);
   t.match(text, /\nfenced +2026-11-\d\d \d\d:\d\d:25: reboot of mn2: success\n/);
   t.notMatch(text, /\x1b/);
-  t.match(describeStatus(fenced, coloured, now), /\x1b\[32mxcatmn/);
+  t.match(describeStatus(fenced, coloured, now), /^\x1b\[32mmanagement node {2}xcatmn/);
 });
 
 test('the last move omits DNS if named does not run, and a missing package gives exit code 1', async (t) => {
@@ -157,7 +157,7 @@ test('status reports each unhealthy state with its message and exit code', async
     services: { known: [{ name: 'http', units: ['apache2'], problem: 'no process' }] },
   });
   t.equal(statusCode(serviceDown), 1);
-  t.match(describeStatus(serviceDown, plain, now), /\nservices +http +no process \(apache2\)\n/);
+  t.match(describeStatus(serviceDown, plain, now), /\nservices +no process\n.*\nservices +faulty: http\n/s);
 });
 
 test('status notes why the only other node cannot take over', async (t) => {
@@ -189,7 +189,10 @@ test('status reports a cluster that is absent or does not answer', async (t) => 
 test('status reports hung storage, and an owner record that names another node', async (t) => {
   const hung = await report({ storage: { why: 'the storage under /shared/xcat hangs' } });
   t.equal(statusCode(hung), 1);
-  t.match(describeStatus(hung, plain, now), /\ndata +the storage under \/shared\/xcat hangs\n/);
+  t.match(
+    describeStatus(hung, plain, now),
+    /\ndata +the storage under \/shared\/xcat hangs \(see xcatha-setup check\)\n/,
+  );
   const good = await goodFacts();
   const storage = {
     known: { ...('known' in good.storage ? good.storage.known : {}), owner: { node: 'mn1', state: 'held' } },
@@ -258,10 +261,49 @@ test('an interrupted removal is reported with the command that resumes it', asyn
 });
 
 test('the command that ends a lock stands alone on its line', async (t) => {
-  const degraded = ["xcat-db on mn1: [db-locked] idle session of root holds a lock; end it: mariadb -e 'KILL 7'"];
-  t.match(describeStatus({ ...(await report({})), degraded }, plain, now), /end it:\n +mariadb -e 'KILL 7'\n/);
-  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'psql holds a lock; end it: kill 7' }] };
-  t.match(describeStatus(await report({ services }), plain, now), /holds a lock; see "degraded" \(xcatd\)/);
+  const textOf = async (reason: string) =>
+    describeStatus(
+      { ...(await report()), degraded: [`xcat-db on mn1: [db-locked] psql holds a lock; ${reason}`] },
+      plain,
+      now,
+    );
+  t.match(await textOf("run: mariadb -e 'KILL 7'"), /holds a lock\n.* run:\n +mariadb -e 'KILL 7'\n/);
+  t.match(await textOf('run: kill 7; http: no process'), /holds a lock; http: no process\n.*\n +kill 7\n/);
+  const cut = await textOf("run: psql -c 'SELECT ...");
+  t.match(cut, /on the active node, run:\n +xcatha-setup status\n/, 'a part of a command is not offered');
+  t.notMatch(cut, 'SELECT');
+  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'psql holds a lock; run: kill 7' }] };
+  t.match(describeStatus(await report({ services }), plain, now), /\n +kill 7\n/, 'before a monitor has reported it');
+});
+
+test('a reason is shown once, and another one with the same id is shown too', async (t) => {
+  const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'psql holds a lock' }] };
+  const degraded = [
+    'a on mn2: [db-locked] psql holds a lock',
+    'b on mn2: [db-locked] psql holds a lock',
+    'c on mn2: [db-locked] vi',
+  ];
+  const text = describeStatus({ ...(await report({ services })), degraded }, plain, now);
+  t.equal(text.match(/psql holds/g)?.length, 1);
+  t.match(text, /b on mn2: \[db-locked\] as above\n.*c on mn2: \[db-locked\] vi\n/);
+});
+
+test('differences between the hosts are counted, unless another reason or an earlier release prevents that', async (t) => {
+  const healthy = await report();
+  const line = (...reasons: object[]) => {
+    const readiness = [{ node: 'mn1', state: 'not-ready', reasons, remarks: [] }];
+    return /not ready: (.*) \(see xcatha-setup check\)/.exec(
+      describeStatus({ ...healthy, readiness }, plain, now),
+    )?.[1];
+  };
+  const differ = (id: string, summary?: string) => ({
+    id,
+    ...mergeFindings({ ...warning('/a differs', ''), summary }),
+  });
+  t.equal(line(differ('nodes-files')), '1 file differs');
+  t.equal(line(differ('nodes-files', '40 files differ'), differ('nodes-routes')), '40 files and 1 route differ');
+  t.equal(line(differ('nodes-files'), problem('named is masked', '')), 'named is masked, and 1 more');
+  t.equal(line({ id: 'nodes-files', ...warning('/a differs, /b differs', '') }), '/a differs, /b differs');
 });
 
 test('a degraded result that a monitor has published in a node attribute counts where the resource runs', async (t) => {
@@ -294,15 +336,16 @@ test('while the group is leaving a node, the move that brought it there is not s
   const lost = await edited(/(<node name="mn1"[^>]*) unclean="false"/, '$1 unclean="true"');
   t.equal(lost.lastMove, undefined);
   t.equal(statusCode(lost), 2);
-  t.match(describeStatus(lost, plain, now), /is unknown: it ran on mn1, which has failed and is not yet fenced\n/);
+  t.match(describeStatus(lost, plain, now), /is unknown: it ran on mn1, which has failed and is not yet\s+fenced\n/);
 });
 
 test('a service that is not up yet is not reported as failed while the group is starting', async (t) => {
   const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'its main process is gone' }] } as const;
   const starting = (text: string) => text.replace(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"');
   const line = async (edits: Edits) => describeStatus(await report({ services } as never, edits), plain, now);
-  t.match(await line({ mon: starting }), /xcatd +not up: the group is starting or stopping/);
-  t.match(await line({}), /xcatd +its main process is gone/);
+  t.match(await line({ mon: starting }), /not up while the group is starting or stopping: xcatd/);
+  t.notMatch(await line({ mon: starting }), /is gone|faulty/);
+  t.match(await line({}), /services +its main process is gone.*faulty: xcatd/s);
 });
 
 test("the passive node's readiness is shown with its age and affects the exit code", async (t) => {
@@ -321,7 +364,7 @@ test("the passive node's readiness is shown with its age and affects the exit co
   } as const;
   const bad: StatusReport = { ...healthy, readiness: [{ ...ready, state: 'not-ready', reasons: [reason] }] };
   const text = describeStatus(bad, plain, now);
-  t.match(text, /\nreadiness +mn1 is not ready \(tested 40 s ago\)\n +named is masked\n +to do: unmask it\n/);
+  t.match(text, /\nreadiness +mn1 is not ready: named is masked \(see xcatha-setup check\)\n/);
   t.notMatch(text, 'ready to fail over');
   t.equal(statusCode(bad), 1);
   t.strictSame(JSON.parse(statusAsJson(bad)).readiness, [
@@ -364,16 +407,16 @@ test('on a host that boots alone, status explains how to proceed and warns that 
   };
   const text = describeStatus(await report({}, alone), plain, now);
   t.match(text, /\(this fences mn1, even if it is running\):\n +corosync-cmapctl -s quorum.cancel_wait_for_all u8 1\n/);
-  t.match(text, /mn1 offline, not yet known to be off\n/);
+  t.match(text, /mn1 offline, not yet known to be off;/);
   t.notMatch(text, /failed/);
   const corosync = 'quorum {\n  device {\n    model: net\n  }\n}\n';
   t.match(describeStatus(await report({ corosync }, alone), plain, now), /\n +corosync-quorumtool -e 1\n/);
 });
 
-test('the notice of a kept edit stands below its service', async (t) => {
+test('the notice of a kept edit is shown, and its service runs', async (t) => {
   const known = [{ name: 'dhcpd', units: ['dhcpd'], problem: undefined, notice: 'the edit is kept in /x' }];
   t.match(
     describeStatus(await report({ services: { known } }), plain, now),
-    /runs \(dhcpd\)\n +the edit is kept in \/x\n/,
+    /\nservices +the edit is kept in \/x\n.*\nservices +running: dhcpd\n/s,
   );
 });

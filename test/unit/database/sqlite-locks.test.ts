@@ -16,7 +16,7 @@ test("the printed command ends a table's lock holder, but not once it has releas
   t.teardown(() => void holder.kill());
   const set = (type: number) => holder.stdin.write(`${type}\n`) && once(holder.stdout, 'data');
   await set(1);
-  const command = lockHolder().message.replace(/.*end it: /, '');
+  const command = lockHolder().message.replace(/.*run: /, '');
   await set(2);
   t.equal(spawnSync('sh', ['-c', command]).status, 1);
   await set(1);

@@ -55,7 +55,7 @@ for (const [target, node] of [
 test('status neither promises a failover nor refers to the active node while that awaits fencing', async (t) => {
   t.match((await status({})).text, /is ready to fail over.*run this command on mn2/s);
   const { text } = await status({ mon: (xml) => xml.replace(/(<node name="mn2"[^>]* unclean=)"false"/, '$1"true"') });
-  t.match(text, /mn1 is not ready.*\n +mn2 has failed and is not yet fenced \(see the note\)/);
+  t.match(text, /\nnote +mn2 has failed and is not yet fenced\n.*mn1 is not ready \(see the note\)/s);
   t.notMatch(text, /ready to fail over|run this command on/);
 });
 

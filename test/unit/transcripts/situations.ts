@@ -1,0 +1,295 @@
+import type { CheckFacts } from '../../../lib/check/inspect';
+import { buildStatusReport } from '../../../lib/check/status/report';
+import { describeResults } from '../../../lib/cli/check';
+import { describeStatus } from '../../../lib/cli/status';
+import type { Notice } from '../../../lib/cluster/state/log';
+import { type Finding, mergeFindings, problem, warning } from '../../../lib/findings/finding';
+import { remedy } from '../../../lib/findings/remedy';
+import { valueOrSkip } from '../../../lib/inspection/fact';
+import { takeoverChecks } from '../../../lib/readiness/comparison/checks';
+import { readinessOf } from '../../../lib/readiness/verdict';
+import { drbdFacts, fenced } from '../check/drbd-samples';
+import { comparison } from '../check/reports';
+import { checked, goodFacts, lossForecast, passiveFacts } from '../check/samples';
+
+// Each situation changes the recorded pair, and gives both commands the same facts. mn2 has been active since 04:06:25.
+
+process.env.TZ = 'UTC';
+
+const at = (time: string) => Date.parse(`2026-11-25T${time}Z`) / 1000;
+const now = new Date(at('04:20:00') * 1000);
+
+type Edit = (text: string) => string;
+
+interface Situation {
+  readonly name: string;
+  /** Where the commands run; mn2 by default. */
+  readonly on?: 'mn1';
+  /** The state of DRBD, for a pair that has it. */
+  readonly drbd?: string;
+  readonly cib?: readonly Edit[];
+  readonly mon?: readonly Edit[];
+  /** What Pacemaker has logged; by default, the set-up. */
+  readonly notices?: readonly Omit<Notice, 'exact'>[];
+  /** The problem of each service that has one. */
+  readonly faults?: Readonly<Record<string, string>>;
+  readonly facts?: (usual: CheckFacts) => Partial<CheckFacts>;
+  /** What mn1's readiness test has found, besides differences between the hosts. */
+  readonly reasons?: readonly Finding[];
+  readonly remarks?: readonly string[];
+}
+
+const node =
+  (name: string, changes: Readonly<Record<string, boolean>>): Edit =>
+  (text) =>
+    Object.entries(changes).reduce(
+      (all, [key, value]) => all.replace(new RegExp(`(<node name="${name}"[^>]* ${key}=)"\\w+"`), `$1"${value}"`),
+      text,
+    );
+
+const stoppedOn =
+  (name: string, ids = '[\\w-]+'): Edit =>
+  (text) =>
+    text.replace(
+      new RegExp(`(id="${ids}"[^>]*) role="Started"([^>]*>)\\s*<node name="${name}"[^>]*>`, 'g'),
+      '$1 role="Stopped"$2',
+    );
+
+const offline = (name: string) => [node(name, { online: false, expected_up: false }), stoppedOn(name)];
+
+const afterResources =
+  (xml: string): Edit =>
+  (text) =>
+    text.replace('</resources>', `$&${xml}`);
+
+function result(resource: string, task: string, on: string, code: number, time: string, reason: string): Edit {
+  const interval = task === 'monitor' ? 60_000 : 0;
+  const text = reason.replaceAll('&', '&amp;');
+  const failure = `<failure op_key="${resource}_${task}_${interval}" node="${on}" exitstatus="error" exitreason="${text}"
+    exitcode="${code}" last-rc-change="2026-11-25 ${time}Z" interval="${interval}" task="${task}"/>`;
+  return (xml) => xml.replace('<bans>', () => `<failures>${failure}</failures><bans>`);
+}
+
+/** Degraded results of the deep monitors on mn2. */
+function degraded(reason: string, ...resources: readonly string[]): Pick<Situation, 'cib' | 'mon'> {
+  const entry = `<lrm_rsc_op operation="monitor" rc-code="190" interval="60000" last-rc-change="${at('04:18:02')}"/>`;
+  return {
+    cib: resources.map((id) => (text) => text.replace(new RegExp(`<lrm_resource id="${id}"[^>]*>`), `$&${entry}`)),
+    mon: resources.map((id) => result(id, 'monitor', 'mn2', 190, '04:18:02', reason)),
+  };
+}
+
+const fencing = (...events: readonly string[]) =>
+  afterResources(
+    `<fence_history>${events.map((one) => `<fence_event action="reboot" client="pacemaker-controld.528" ${one}/>`).join('')}</fence_history>`,
+  );
+
+/** A failed start in the CIB's history, with its fail count. */
+function failedStart(resource: string, on: string, time: string, reason: string): Edit {
+  const state = `<node_state uname="${on}"><transient_attributes><instance_attributes>
+    <nvpair name="fail-count-${resource}#start_0" value="INFINITY"/></instance_attributes></transient_attributes>
+    <lrm><lrm_resources><lrm_resource id="${resource}"><lrm_rsc_op operation="start" rc-code="1" interval="0"
+    exit-reason="${reason}" last-rc-change="${at(time)}"/></lrm_resource></lrm_resources></lrm></node_state>`;
+  return (text) => text.replace('</status>', `${state}$&`);
+}
+
+function brokenService(name: string, service: string, resource: string, id: string, message: string): Situation {
+  return { name, ...degraded(`[${id}] ${message}`, resource), faults: { [service]: message } };
+}
+
+/** The facts of a node on which nothing runs, and whose data has this owner record. */
+const withOwner = (state: string) => (usual: CheckFacts) => ({
+  storage: { known: { ...valueOrSkip(usual.storage), owner: { node: 'mn2', boot: 'b', claim: 'c', state } } },
+});
+
+const taken =
+  '[vip-taken] the host with hardware address 16:fa:7b:78:42:2b answers for 10.88.0.100 on eth0; is another management node alive?';
+const lock = 'sqlite3 holds a lock on nodelist.sqlite; run: grep -qs ^lock: /proc/4711/fdinfo/3 && kill 4711';
+const noNamed = '[services-failed] unit named does not start: /etc/bind/rndc.key: permission denied';
+
+/** The transcript of each is in the file that has its position as its name. Add new ones at the end. */
+export const situations: readonly Situation[] = [
+  { name: 'a healthy pair' },
+  {
+    name: 'two files and a route differ',
+    facts: () => ({
+      comparison: comparison(
+        { routes: [], at: at('04:19:48') },
+        { services: { '/etc/rsyslog.conf': 'x' }, xcat: { '/opt/xcat/lib/perl/xCAT_plugin/site.pm': 'y' } },
+      ),
+    }),
+  },
+  brokenService(
+    'dhcpd rejects its configuration',
+    'dhcpd',
+    'xcat-network',
+    'config-rejected',
+    'dhcpd is down: /etc/dhcp/dhcpd.conf line 85: semicolon expected',
+  ),
+  {
+    name: 'mn1 was lost and fenced, and mn2 has taken over',
+    mon: [...offline('mn1'), fencing('target="mn1" status="success" delegate="mn2" completed="2026-11-25 04:06:25Z"')],
+    notices: [{ what: 'lost', subject: 'mn1', at: at('04:06:21') }],
+  },
+  {
+    name: 'an outage: another host has the virtual address',
+    on: 'mn1',
+    cib: [failedStart('xcat-vip', 'mn2', '04:18:09', taken), failedStart('xcat-vip', 'mn1', '04:18:14', taken)],
+    mon: [
+      stoppedOn('mn2', 'xcat-\\w+'),
+      result('xcat-vip', 'start', 'mn2', 1, '04:18:09', taken),
+      result('xcat-vip', 'start', 'mn1', 1, '04:18:14', taken),
+    ],
+    facts: (usual) => ({ ...withOwner('released')(usual), otherHolder: { known: '16:fa:7b:78:42:2b' } }),
+  },
+  {
+    name: 'the active host was shut down in maintenance mode',
+    on: 'mn1',
+    cib: [(text) => text.replace('</cluster_property_set>', '<nvpair name="maintenance-mode" value="true"/>$&')],
+    mon: [
+      node('mn2', { online: false, expected_up: false }),
+      // The role that clusterSituation gives an unmanaged resource whose node has left.
+      (text) => text.replace(/(id="xcat-\w+"[^>]*) role="Started"/g, '$1 role="Unknown"'),
+      (text) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"'),
+      (text) => text.replaceAll('managed="true"', 'managed="false"'),
+    ],
+  },
+  { name: 'the passive node is offline', mon: offline('mn1') },
+  {
+    name: 'a forgotten session locks the database',
+    ...degraded(`[db-locked] ${lock}`, 'xcat-db', 'xcat-services'),
+    faults: { xcatd: lock },
+    remarks: ['not tested, because mn2 could not list them: the URLs of the web server'],
+  },
+  {
+    name: 'the active node is lost, and cannot be fenced',
+    on: 'mn1',
+    mon: [
+      node('mn2', { online: false, unclean: true }),
+      fencing('target="mn2" status="pending"', 'target="mn2" status="failed" completed="2026-11-25 04:19:17Z"'),
+    ],
+  },
+  {
+    name: 'named did not start on mn1, so the group runs on mn2',
+    cib: [failedStart('xcat-network', 'mn1', '04:06:20', noNamed)],
+    mon: [result('xcat-network', 'start', 'mn1', 1, '04:06:20', noNamed)],
+    notices: [],
+    facts: (usual) => {
+      const cluster = valueOrSkip(usual.cluster);
+      const advice = remedy`fix the cause, then ${{ cleanup: 'xcat-network' }}, or wait for failure-timeout`;
+      const causes = [warning('mn1 cannot take over because of the fail count of xcat-network', advice)];
+      return { forecast: lossForecast(cluster, {}, { missing: ['xcat-network'], causes }) };
+    },
+  },
+  {
+    name: 'the passive node lacks a Perl module',
+    reasons: [
+      {
+        id: 'standby-perl',
+        ...problem("xcatd cannot load the Perl module DBD::SQLite: Can't locate DBD/SQLite.pm", 'install its package'),
+      },
+    ],
+  },
+  {
+    name: 'the clock is not synchronised',
+    facts: () => ({ time: { known: { service: 'chrony', synchronised: false } } }),
+  },
+  brokenService(
+    'named rejects its configuration',
+    'named',
+    'xcat-network',
+    'config-rejected',
+    "named is down: /etc/bind/named.conf:29: '{' expected near end of file",
+  ),
+  brokenService(
+    "the policy table denies root's requests",
+    'xcatd',
+    'xcat-services',
+    'policy-denies',
+    "rule 1 of xCAT's policy table denies root's requests; correct it with XCATBYPASS=1 chtab",
+  ),
+  brokenService(
+    'the console server has died',
+    'goconserver',
+    'xcat-services',
+    'service-degraded',
+    'goconserver: unit goconserver has no process',
+  ),
+  {
+    name: 'DRBD is synchronising the passive node',
+    drbd: 'Primary UpToDate Connected SyncSource Inconsistent',
+    cib: [fenced],
+  },
+];
+
+const services = ['xcatd', 'goconserver', 'named', 'dhcpd', 'http', 'ntp', 'tftp'];
+
+/** The recorded CIB has the history of mn1, and the recorded state has the group on mn2. */
+const historyOnSecond: Edit = (text) =>
+  text.replace(/<status>.*/s, (status) => status.replace(/mn[12]/g, (name) => (name === 'mn1' ? 'mn2' : 'mn1')));
+
+/** The recorded cluster had no xcat-network. It starts together with the database. */
+const withNetworkHistory: Edit = (text) =>
+  text.replace(
+    /<lrm_resource id="xcat-db".*?<\/lrm_resource>/s,
+    (one) => one + one.replaceAll('xcat-db', 'xcat-network'),
+  );
+
+async function factsOf(situation: Situation): Promise<CheckFacts> {
+  const { on, drbd, cib = [], mon = [], faults = {}, reasons = [], remarks = [] } = situation;
+  const all = (edits: readonly Edit[]) => (text: string) => edits.reduce((done, edit) => edit(done), text);
+  const edits = { cib: all([historyOnSecond, withNetworkHistory, ...cib]), ...(mon.length > 0 && { mon: all(mon) }) };
+  const usual = {
+    ...(await (drbd ? drbdFacts({ drbd, ...edits }) : (on ? passiveFacts : goodFacts)({}, edits))),
+    now,
+    comparison: comparison({ node: on ? 'mn2' : 'mn1', at: at('04:19:48') }),
+    services: { known: on ? [] : services.map((name) => ({ name, units: [name], problem: faults[name] })) },
+  };
+  const cluster = valueOrSkip(usual.cluster);
+  const isAlone = cluster.situation.nodes.some(({ online }) => !online);
+  const facts = {
+    ...usual,
+    ...(isAlone && { comparison: { known: { ...valueOrSkip(usual.comparison), others: [] } } }),
+    ...situation.facts?.(usual),
+  };
+  const verdict = { at: at('04:19:20'), isCompared: true, reasons: [...reasons, ...differences(facts)], remarks };
+  const published = { verdicts: new Map([['mn1', verdict]]), testing: ['mn1', 'mn2'] };
+  return { ...facts, readiness: readinessOf(cluster, facts.forecast, published, now.getTime() / 1000) };
+}
+
+/** What the readiness test finds on mn1, which sees the comparison from the other side. */
+function differences(facts: CheckFacts): Finding[] {
+  const cluster = valueOrSkip(facts.cluster);
+  const { own, others } = valueOrSkip(facts.comparison);
+  if (cluster.node === 'mn1' || others.length === 0) return [];
+  const there = {
+    ...facts,
+    cluster: { known: { ...cluster, node: 'mn1' } },
+    comparison: { known: { own: others[0].listing, others: [{ ...others[0], node: 'mn2', listing: own }] } },
+  };
+  return takeoverChecks
+    .map(({ id, judge }) => ({ ...mergeFindings(judge(there)), id }))
+    .filter(({ severity }) => severity !== 'ok');
+}
+
+/** What the two commands print where the output is no terminal. */
+export async function outputOf(situation: Situation): Promise<{ status: string; check: string }> {
+  const facts = await factsOf(situation);
+  const { notices = [{ what: 'registered', subject: '', at: at('04:06:24') }] } = situation;
+  const report = buildStatusReport({
+    ...facts,
+    log: { operations: [], notices: notices.map((one) => ({ ...one, exact: false })) },
+    retrying: { known: undefined },
+    leaseWaits: { known: [] },
+    lastBackup: undefined,
+    moves: new Map(),
+    isRetryTimerActive: { known: true },
+  });
+  const plain = { write: () => {}, interactive: false, colour: false, columns: 80 };
+  return { status: describeStatus(report, plain, now), check: describeResults(checked(facts), plain, 'found') };
+}
+
+export async function transcriptOf(situation: Situation): Promise<string> {
+  const { status, check } = await outputOf(situation);
+  return `$ xcatha-setup status\n${status}\n$ xcatha-setup check\n${check}`;
+}
