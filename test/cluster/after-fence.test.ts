@@ -13,7 +13,7 @@ const storage = `<configuration><resources><clone id="fs-clone">
   </instance_attributes></primitive>
 </clone></resources></configuration>`;
 
-test('--after and --fence go together on a cluster without fencing devices', async (t) => {
+test('the set-up accepts --after together with --fence on a cluster without fencing devices', async (t) => {
   const choices = { directory, fencedBy: 'setup', words: ['--after', 'fs-clone'] } as const;
   const site = await Site.fresh('after-fence', (line) => t.comment(line), choices);
   t.teardown(() => site.lab.down());

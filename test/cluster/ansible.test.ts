@@ -45,7 +45,7 @@ async function play(hosts: readonly LabNode[], more: object = {}, ...words: stri
 const filesOf = (node: LabNode) =>
   type(node, `cat ${configFile} /run/xcatha*.conf /var/lib/xcatha/set.json 2>&-; true`);
 
-test('two hosts with xCAT let root in by ssh', async (t) => {
+test('two hosts boot with xCAT, and accept ssh logins of root', async (t) => {
   await ensurePrograms({ 'ansible-playbook': 'ansible-core', ssh: 'openssh-client' }, (line) => t.comment(line));
   site = await freshSite(tap, 'ansible');
   [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];

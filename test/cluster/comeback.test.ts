@@ -70,7 +70,7 @@ test('in maintenance mode, with these failures on record, nothing changes the CI
   await maintenance('false');
 });
 
-test('the retry timer then brings the management node back, and logs that', async (t) => {
+test('after the long outage, the retry timer restarts the management node and logs that', async (t) => {
   const active = await site.waitActive(undefined, limitMs);
   t.match(await retryLog(), /clearing the fail count of xcat-vip on mn\d.*\[link-down\]/);
   t.match((await statusOn(active)).stdout, /^retry timer +on: /m);
@@ -115,7 +115,7 @@ test('after both hosts lose power, the start does not wait for the former owner 
   await site.waitServed();
 });
 
-test('fencing is refused more than ten times: with --tune-cluster, Pacemaker goes on until it works', async (t) => {
+test('with --tune-cluster, Pacemaker retries a refused fencing more than ten times, until it succeeds', async (t) => {
   const [lost, left] = [await site.waitActive(), site.other(await site.waitActive())];
   site.lab.setFencing('refuse');
   await lost.powerCut();

@@ -87,7 +87,7 @@ test('a killed server is restarted, and connects the console again', async (t) =
   await servesConsole(t, mn1);
 });
 
-test('check reports the virtual address that earlier releases wrote, with a command that repairs rcons', async (t) => {
+test('check reports a virtual address in nodehm.conserver, with a command that repairs rcons', async (t) => {
   await shell(mn1, `chtab node=cn1 nodehm.conserver=${site.lab.vip}`);
   t.notMatch(await rcons(mn1), 'for help');
   const finding = (await check(mn1)).find(({ id }) => id === 'tables-address');
@@ -104,7 +104,7 @@ test("the set-up keeps a node from inheriting its group's console server", async
   await servesConsole(t, mn1);
 });
 
-test('a drill asks a server that was down when it began, and names what it has not asked', async (t) => {
+test('a drill tests a service that was down when it began, and lists the untested services', async (t) => {
   await mn1.run(['systemctl', 'stop', 'goconserver']);
   const isDegraded = async () => /rc-code="190"/.test(await mn1.run(['cibadmin', '-Q']));
   await t.resolves(waitUntil(isDegraded, 150_000, 'a monitor has noticed it'));

@@ -8,7 +8,7 @@ import { Site } from './support/site';
 const postgresqlWal = '/var/lib/postgresql/15/main/pg_wal';
 const mariadbSettings = '/etc/mysql/conf.d/site.cnf';
 
-test('database files and privileges', async (t) => {
+test('on MariaDB, database files outside the shared paths and missing privileges are detected', async (t) => {
   const site = await Site.fresh('database-files', (line) => t.comment(line), { engine: 'mariadb', movedBy: 'setup' });
   await t.test('the set-up refuses database files outside the shared paths', (t) => refusesOutsideFiles(t, site));
   await t.test('the set-up refuses an account without privileges while xCAT still runs', (t) =>

@@ -41,7 +41,7 @@ test("while the database rejects xCAT's password, no node is ready and a move is
   await waitUntil(async () => !(await status()).includes('db-access'), limitMs, 'the monitor has seen the repair');
 });
 
-test('a typing error moves nothing, also when the cluster and the retry timer try to start the server', async (t) => {
+test('a PostgreSQL configuration error causes no failover, also when Pacemaker or the retry timer restarts the server', async (t) => {
   const dns = await runOf(site.names.named);
   await active.writeFile(file, 'max_connections = 1,000\n');
   t.match(await deactivate(), { code: 2, stderr: /no start can succeed: .*site\.conf:1: syntax error/ });

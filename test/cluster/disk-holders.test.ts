@@ -17,7 +17,7 @@ const holdersRun = async () => [await runs('idle'), await runs('covering')];
 const checkOn = async (node: LabNode) => (await node.exec(['xcatha-setup', 'check'], limit)).stdout;
 const settled = () => mn1.run(['crm_resource', '--wait', '--timeout=240s'], limit);
 
-test('a pair with --device reports neither holders nor covered mounts', async (t) => {
+test('on a new pair with --device, check reports no process that blocks the unmount and no hidden mount', async (t) => {
   const words = ['--device', '/shared/disk', '--fstype', 'ext4', '--mount-options', 'loop', '--serve-at-once'];
   site = await Site.fresh('holders', (line) => t.comment(line), { directory: '/srv/xcat', words });
   [mn1, mn2] = site.lab.nodes;
@@ -31,7 +31,7 @@ test('a pair with --device reports neither holders nor covered mounts', async (t
   t.notMatch(await checkOn(mn1), /a move may end|shared data hides/);
 });
 
-test("check and a move's plan name the holders, and a mount that would be covered", async (t) => {
+test("check and a move's plan name the processes that block the unmount, and check names a hidden mount", async (t) => {
   await mn1.run(['systemd-run', '--unit=idle', '--uid=nobody', 'unshare', '-Urm', 'sleep', 'infinity']);
   const covering = 'mount -t tmpfs tmpfs /srv; exec sleep infinity';
   await mn1.run(['systemd-run', '--unit=covering', 'unshare', '--mount', 'sh', '-c', covering]);
@@ -58,7 +58,7 @@ test('a restart in place ends no process, whether it is asked for or follows a f
   await settled();
 });
 
-test('a move ends the holders and no other process, and fences no node', async (t) => {
+test('a move ends only the processes that block the unmount, and fences no node', async (t) => {
   await mn2.run(['xcatha-failover', '--activate'], limit);
   t.strictSame(await holdersRun(), [false, false]);
   t.ok(await runs('sandboxed'));

@@ -101,7 +101,7 @@ test('an address that cannot work is refused before anything changes', async (t)
   t.equal((await mn1.exec(['test', '-e', '/var/lib/xcatha/journal.json'])).code, 1);
 });
 
-test('the second node takes the addresses from the first', async (t) => {
+test('the second node inherits the additional addresses from the first', async (t) => {
   const mn1 = site.lab.node('mn1');
   await mn1.run([...site.setupCommand, ...options(`${second},eth1,xcatmn-b`)], limit);
   t.same(await held(mn1), [second], 'the first node serves at once');

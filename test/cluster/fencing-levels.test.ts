@@ -11,7 +11,7 @@ let site: Site;
 let active: LabNode;
 let passive: LabNode;
 
-test('a pair whose fencing devices the set-up registers', async (t) => {
+test('a pair is set up with --fence, and fence_xcatha allows fencing', async (t) => {
   site = await Site.fresh('levels', (line) => t.comment(line), { fencedBy: 'setup' });
   for (const { name } of site.lab.nodes) await site.setUp(name);
   active = await site.waitActive();
@@ -19,7 +19,7 @@ test('a pair whose fencing devices the set-up registers', async (t) => {
   t.equal(await askArbiter(passive, active), 0, 'fence_xcatha consents while a device follows it');
 });
 
-test('pcs replaces a device, which leaves fence-xcatha alone in the level', async (t) => {
+test('after pcs has replaced a device, check and status report that only fence-xcatha is left in the level', async (t) => {
   const id = `fence-${active.name}`;
   const params = [`pcmk_host_list=${active.name}`, 'pcmk_reboot_action=off'];
   await passive.run(['pcs', 'stonith', 'delete', id], { timeoutMs: 180_000 });
@@ -68,7 +68,7 @@ test('the set-up repairs the level: the node is powered off, and the other one t
   t.notOk(active.hasPower());
 });
 
-test("a node's own device fails: the device for all nodes powers it off", async (t) => {
+test("if a node's own fencing device fails, the device for all nodes powers it off", async (t) => {
   await active.boot();
   await active.restoreNetwork();
   await site.lab.cluster.waitQuorate();

@@ -61,7 +61,7 @@ test("the second host's plan names each edit", async (t) => {
   await site.setUp('mn2');
 });
 
-test('the second host is not ready, and check names each edit and a write to its own copy', async (t) => {
+test('the second host is not ready, and check names each edit and a write on the passive node', async (t) => {
   await mn2.writeFile('/install/rocky.iso', 'sent to the wrong host\n');
   t.match(await becomes(t, mn1, 'not-ready'), /compute\.rhels8\.tmpl.*xcatha-setup check gives the commands/s);
   const found = await check(mn1);

@@ -24,7 +24,7 @@ test('with BMCs alone, check notes that a power loss is not covered', async (t) 
   t.match(await devicesFinding(), { state: 'ok', evidence: 'only a BMC fences mn1 and mn2' });
 });
 
-test("the set-up adds a PDU and a missing failure-timeout, and keeps an administrator's", async (t) => {
+test("the set-up adds a PDU and a missing failure-timeout, and keeps an administrator's value", async (t) => {
   await type(active, 'crm_resource -r fence-mn1 --meta -d failure-timeout');
   await type(active, 'crm_resource -r fence-mn2 --meta -p failure-timeout -v 30s');
   await type(active, 'xcatha-setup --fence all=fence_lab');
@@ -44,7 +44,7 @@ test('a host that loses power with its BMC is fenced by the PDU, without a wait 
   t.notMatch(log, 'using fence-mn1');
 });
 
-test('an owner whose state Pacemaker has lost is fenced through the arbiter, also with the dates of 2.1.2', async (t) => {
+test("an owner whose state Pacemaker has lost is fenced through the arbiter, also with Pacemaker 2.1.2's timestamps", async (t) => {
   const undated = `#!/bin/bash\nset -o pipefail\n/usr/sbin/stonith_admin.real "$@" | sed 's/completed="..../completed="1970/'\n`;
   await type(passive, 'mv /usr/sbin/stonith_admin /usr/sbin/stonith_admin.real');
   await passive.writeFile('/usr/sbin/stonith_admin', undated, 0o755);

@@ -17,7 +17,9 @@ lifecycleTests({
     },
   },
   afterwards: {
-    'a pause of the storage on the active node disturbs nothing': (t, site) => runRow(t, 'blocked-paths', site),
-    'a forgotten lock disturbs nothing, and status says how to end it': (t, site) => runRow(t, 'row-lock', site),
+    'a pause of the storage on the active node causes no restart or failover': (t, site) =>
+      runRow(t, 'blocked-paths', site),
+    "an idle session's lock causes no restart or failover, and status says how to release it": (t, site) =>
+      runRow(t, 'row-lock', site),
   },
 });

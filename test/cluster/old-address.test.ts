@@ -21,7 +21,7 @@ const publicAddress = ({ address }: LabNode) => address.replace('10.88.0.', '10.
 const state = (node: LabNode) =>
   site.xcat(node, 'sh', '-ec', 'cat /tftpboot/pxelinux.cfg/cn1 /etc/xcat/cert/*.pem; tabdump nodehm; tabdump chain');
 
-test("the old address is the host's first one, and its new address the second", async (t) => {
+test('a single host serves compute nodes under the address that will become the virtual one', async (t) => {
   site = await Site.fresh('old-address', (line) => t.comment(line));
   first = site.lab.node('mn1');
   nodes = await ComputeNodes.plugIn(site.lab);

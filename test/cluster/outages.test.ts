@@ -94,7 +94,7 @@ test('a reboot aborts the start of xcatd, and the node is not banned afterwards'
   t.notMatch(await active.run(['cibadmin', '-Q', '-o', 'status']), 'value="INFINITY"');
 });
 
-test('a typo in a reloadable parameter of every agent, and xcatd dies: it is restarted in place', async (t) => {
+test('a killed xcatd is restarted in place although every agent has an invalid reloadable parameter', async (t) => {
   const active = await settled();
   const typos = [
     ['xcat-vip', 'announce_count', 'fiv'],

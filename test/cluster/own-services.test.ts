@@ -122,7 +122,7 @@ test('units are disabled however they were enabled, and a rollback restores each
   t.strictSame(await states(mn1, 'web.socket'), ['enabled', 'active']);
 });
 
-test('the second node needs the same uid, and no options', async (t) => {
+test('the second node is refused until the service account has the same uid, and needs no options', async (t) => {
   await mustSetUp(mn1, ...own);
   t.match(await setUp(mn2), {
     code: 2,

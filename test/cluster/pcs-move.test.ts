@@ -64,7 +64,7 @@ test('a pair is set up on a disk that is named by its label', async (t) => {
   await site.waitActive();
 });
 
-test('the other node mounts the disk, and pcs returns although a monitor there is degraded from the start', async (t) => {
+test("pcs resource move completes although the target's first monitor is degraded, and the disk moves too", async (t) => {
   const from = await site.waitActive();
   const to = site.other(from);
   const configuration = await to.readFile('/etc/apache2/apache2.conf');

@@ -15,7 +15,7 @@ const settings = {
 };
 const files = ['/srv/install/file', '/srv/tftp/file', '/srv/images/compute/file'];
 
-test("xCAT's settings for directories and ports are followed", async (t) => {
+test("a pair works with non-default directories and ports in xCAT's tables", async (t) => {
   const site = await Site.fresh('places', (line) => t.comment(line));
   t.teardown(() => site.lab.down());
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];

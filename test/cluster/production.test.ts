@@ -56,7 +56,7 @@ let tables: string;
 const disk = '/shared/disk';
 const mount = ['-t', 'ext4', '-o', 'loop', disk];
 
-test('a management node with 20,000 files and 10,000 nodes', async (t) => {
+test('a management node is prepared with 20,000 files and 10,000 nodes', async (t) => {
   const words = ['--device', disk, '--fstype', 'ext4', '--mount-options', 'loop'];
   site = await Site.fresh('production', (line) => t.comment(line), { directory: '/srv/xcat', words });
   node = site.lab.node('mn1');

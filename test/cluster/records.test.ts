@@ -15,7 +15,7 @@ test('a pair is set up with --ping', async (t) => {
   await site.waitActive();
 });
 
-test('a passive node with a fail count but no recorded failure still takes over', async (t) => {
+test('a passive node with a fail count but no failed action in its history still takes over', async (t) => {
   const here = await site.waitActive();
   const there = site.other(here);
   // The state that a failed start leaves after the controller has restarted.

@@ -236,7 +236,7 @@ test('the set-up is refused without a fencing device or --no-fencing', async (t)
   await node.run(['crm', 'configure', 'property', 'stonith-enabled=true']);
 });
 
-test('of simultaneous set-ups on both nodes, one goes first and the other does not undo its work', async (t) => {
+test('if both nodes run the set-up at once, one goes first and the other does not undo its work', async (t) => {
   for (const each of site.lab.nodes) await each.run(['sh', '-c', ownFileSystem]);
   // Either node may win, so both need data.
   await site.defineComputeNode(site.lab.node('mn2'), 'cn1', 11);

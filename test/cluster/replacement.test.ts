@@ -45,25 +45,31 @@ test('a pair with --device loses a host, and then its disk', async (t) => {
   const configuration = async (node: LabNode) =>
     (await node.run(['cibadmin', '--query', '--scope', 'configuration'])).replace(/.*"last-lrm-refresh".*\n/, '');
 
-  await t.test('the first node serves at once, and the second needs neither options nor the disk', async (t) => {
-    for (const node of site.lab.nodes) await addLoopDevices(node);
-    const mount = ['mount', '--mkdir', '-o', 'loop', disk, site.directory];
-    await mn1.run(['mkfs.ext4', '-q', disk, '1G']);
-    await mn1.run(mount);
-    await site.setUp('mn1');
-    t.equal(await site.lab.cluster.activeNode('xcat-services'), 'mn1');
-    const started = await invocations(site, mn1);
-    await mn2.run(['mount', '--mkdir', '-t', 'tmpfs', 'none', site.directory]);
-    t.match(await mn2.exec(['xcatha-setup'], limit), { code: 2, stderr: /is mounted here, but the cluster mounts it/ });
-    await mn2.run(['umount', site.directory]);
-    t.match(await mn2.exec(['xcatha-setup'], limit), {
-      code: 0,
-      stderr: /taken from the cluster's configuration: --shared-directory \/srv\/xcat /,
-    });
-    t.match(await configuration(mn2), /id="fence-xcatha"/);
-    t.notMatch(await configuration(mn2), /xcat\S*-not-on-/);
-    t.equal(await invocations(site, mn1), started, 'the management node has kept running');
-  });
+  await t.test(
+    'the first node serves at once, and the set-up of the second needs neither options nor the disk',
+    async (t) => {
+      for (const node of site.lab.nodes) await addLoopDevices(node);
+      const mount = ['mount', '--mkdir', '-o', 'loop', disk, site.directory];
+      await mn1.run(['mkfs.ext4', '-q', disk, '1G']);
+      await mn1.run(mount);
+      await site.setUp('mn1');
+      t.equal(await site.lab.cluster.activeNode('xcat-services'), 'mn1');
+      const started = await invocations(site, mn1);
+      await mn2.run(['mount', '--mkdir', '-t', 'tmpfs', 'none', site.directory]);
+      t.match(await mn2.exec(['xcatha-setup'], limit), {
+        code: 2,
+        stderr: /is mounted here, but the cluster mounts it/,
+      });
+      await mn2.run(['umount', site.directory]);
+      t.match(await mn2.exec(['xcatha-setup'], limit), {
+        code: 0,
+        stderr: /taken from the cluster's configuration: --shared-directory \/srv\/xcat /,
+      });
+      t.match(await configuration(mn2), /id="fence-xcatha"/);
+      t.notMatch(await configuration(mn2), /xcat\S*-not-on-/);
+      t.equal(await invocations(site, mn1), started, 'the management node has kept running');
+    },
+  );
 
   await t.test('a host that joins before xcatha is installed is reported', async (t) => {
     await lose(site, mn2);
@@ -80,7 +86,7 @@ test('a pair with --device loses a host, and then its disk', async (t) => {
     t.match((await problemsOf(mn2)).join('\n'), /^data-set: this node belongs to no data set/m);
   });
 
-  await t.test('the set-up needs neither options nor the disk, and restarts nothing', async (t) => {
+  await t.test('the set-up of the new host needs neither options nor the disk, and restarts nothing', async (t) => {
     const [started, configured] = [await invocations(site, mn1), await configuration(mn1)];
     const result = await mn2.exec(setupCommand(mn2), limit);
     t.comment(result.stdout);

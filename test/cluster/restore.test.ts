@@ -42,7 +42,7 @@ const ownWork = `set -e; mkdir -p /install/custom /install/prescripts /install/r
 const ownFiles =
   'find install/custom install/prescripts /srv/gpu /home/alice/.xcat -type f -printf "%p %u %m " -exec md5sum {} \\; | sort -k4';
 
-test('backup and restore', async (t) => {
+test('a pair is backed up, and restored after the loss of its storage', async (t) => {
   const site: Site = await freshSite(t, 'backup-restore', { words: ['--share', '/srv/site', '--prefer', 'mn1'] });
   const [mn1, mn2] = [site.lab.node('mn1'), site.lab.node('mn2')];
   await mn1.run(['mkdir', '/srv/site']);

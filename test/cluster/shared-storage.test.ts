@@ -133,7 +133,7 @@ test('a node that left the cluster while its storage hung is not fenced once it 
   await site.lab.cluster.waitQuorate();
 });
 
-test('while its storage still hangs, it is fenced first, whatever older fencings the history has', async (t) => {
+test('a node that left the cluster with hung storage is fenced before the takeover, despite older fencings in the history', async (t) => {
   const former = active;
   const successor = site.other(former);
   await successor.run(['stonith_admin', '--reboot', former.name], limit);

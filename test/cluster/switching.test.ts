@@ -30,7 +30,7 @@ test("a job in /install is refused, but the administrator's own shell is not", a
   await sh('systemctl stop inside');
 });
 
-test('a set-up that fails on the copy keeps the files written there, and not its own corrections', async (t) => {
+test('a failed set-up keeps the files written to the shared copy, and discards its own corrections', async (t) => {
   const failing = `case "$*" in *disable*) if grep -q '"step": "services"' /var/lib/xcatha/journal.json; then
     rm "$0"; cp /tftpboot/pxelinux.cfg/cn9 /install/trial; exit 1; fi; esac; exec /usr/bin/systemctl "$@"`;
   await node.writeFile('/usr/local/sbin/systemctl', `#!/bin/sh\n${failing}\n`, 0o755);
@@ -42,7 +42,7 @@ test('a set-up that fails on the copy keeps the files written there, and not its
   );
 });
 
-test('files written while the group stays stopped are collected, and an open download is named', async (t) => {
+test('files written while the group is stopped are merged into the shared data, and an open download is reported', async (t) => {
   await writeThroughout(t, node, async () => {
     t.match(await setUp(), { code: 0, stdout: /are off until mn2/ });
     await sh(`mkfifo /run/rest; systemd-run sh -c 'exec >/install/iso; printf 1; exec cat /run/rest'`);
@@ -51,7 +51,7 @@ test('files written while the group stays stopped are collected, and an open dow
   });
 });
 
-test('check names the download when it has ended, and the next run collects it', async (t) => {
+test('check reports the finished download, and the next set-up merges it into the shared data', async (t) => {
   await sh('printf 2345 >/run/rest');
   const isNamed = async () =>
     /not in the shared data: \/install\/iso/.test((await node.exec(['xcatha-setup', 'check'], limit)).stdout);

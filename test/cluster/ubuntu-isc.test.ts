@@ -53,7 +53,7 @@ test('DHCP follows a move, and does not start on the passive node', async (t) =>
   t.equal(await mainPid(mn1, unit), '0');
 });
 
-test('what an upgrade of xCAT exports on the passive node is withdrawn', async (t) => {
+test('NFS exports that an upgrade of xCAT adds on the passive node are removed', async (t) => {
   const nfs = await standInForNfs(mn1);
   await mn1.writeFile('/etc/exports', '#xcatha /install *(rw)\n');
   await site.xcat(mn1, 'xcatconfig', '-u');

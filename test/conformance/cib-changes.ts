@@ -43,7 +43,7 @@ async function removeGroup(): Promise<string> {
 }
 
 for (const [storage, edit] of Object.entries(storages)) {
-  test(`${storage} stays on the node that removes the group, until that node has finished`, async (t) => {
+  test(`during a removal, ${storage} stays on the removing node until that node has finished`, async (t) => {
     t.equal(placeOf(settled(all(withoutStickiness, edit)(pair))), 'mn1');
     await pinStorage('mn1', access);
     const pinned = current();

@@ -10,8 +10,12 @@ export function testConfiguration(profile: ProfileName, shells: Shells): void {
   test(`on ${profile}`, async (t) => {
     const lab = await clusterLab(`cluster-${profile}`, (line) => t.comment(line), profile);
     t.teardown(() => lab.down());
-    await t.test('the configuration in three formats', (t) => testFormats(t, lab, shells));
-    await t.test('values of fencing devices', (t) => testFenceValues(t, lab));
-    await t.test('registration', (t) => testRegistration(t, lab, shells));
+    await t.test('the crm, pcs and XML formats give the same working configuration', (t) =>
+      testFormats(t, lab, shells),
+    );
+    await t.test('parameter values of fencing devices reach the CIB intact, or are refused', (t) =>
+      testFenceValues(t, lab),
+    );
+    await t.test('registration creates and updates the group in the CIB', (t) => testRegistration(t, lab, shells));
   });
 }

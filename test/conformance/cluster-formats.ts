@@ -29,7 +29,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
   // pcs takes a second for each of its twenty commands, so newer shells repeat only selected cases.
   const byOlderShells: [string, ClusterModel][] = [
     [
-      'a clone, and nodes to keep off',
+      'a clone, and banned nodes',
       buildModel(usual, { storage: { id: 'gpfs-clone', promoted: false }, notOn: ['mn2', 'mn3.example.com'] }),
     ],
     ['a file system to mount, on DRBD', onDrbd(true)],
@@ -37,7 +37,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
   const cases: [string, ClusterModel][] = [
     ...(crmTakesOldRoles ? byOlderShells : []),
     [
-      'fencing, a preference, a look at the network',
+      'fencing, a preferred node and --ping',
       buildModel(usual, {
         storage: { id: 'fs', promoted: false },
         prefer: 'mn2',
@@ -50,8 +50,8 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
       }),
     ],
     ['DRBD in an upgraded cluster', onDrbd(false)],
-    ['everything decided', fullModel(oldDrbd)],
-    ['everything decided, in an upgraded cluster', fullModel(newDrbd)],
+    ['all options', fullModel(oldDrbd)],
+    ['all options, in an upgraded cluster', fullModel(newDrbd)],
   ];
   for (const [number, [title, model]] of cases.entries()) {
     await t.test(`crm, pcs and XML give the same CIB: ${title}`, async (t) => {
@@ -63,7 +63,7 @@ export async function testFormats(t: Test, lab: Lab, { crmTakesOldRoles }: Shell
       const files: string[] = [];
       for (const format of formats) {
         const file = await fresh(format);
-        if (format === 'crm' && title === 'everything decided' && !crmTakesOldRoles) {
+        if (format === 'crm' && title === 'all options' && !crmTakesOldRoles) {
           await t.rejects(load(node, format, render(model, format, templates), file), /schema version is old/);
           continue;
         }

@@ -8,7 +8,7 @@ import { type Deployment, defaultDeployment, subjectsOn } from './subjects';
 const lab = agentNode('contract-debian13', { setUp: true, clusterStays: true, profile: 'debian13' });
 const onPostgresql: Deployment = { engine: 'postgresql', attach: 'bind', directory: `${sharedDirectory}-postgresql` };
 
-test('on SQLite', async (t) => {
+test('on SQLite, the agents have valid meta-data and pass ocf-tester', async (t) => {
   const agents = await lab;
   const deployment: Deployment = { ...defaultDeployment, attach: 'bind' };
   const subjects = subjectsOn(deployment);

@@ -50,7 +50,8 @@ for (const runtime of runtimes) {
     // Taken only now, because the shells create files in /root.
     const before = await wholeSnapshot(agents.node);
     for (const subject of subjects) {
-      if (isUsual) await t.test(`${subject.name}: bad parameters`, (t) => badParameters(t, agents, subject));
+      if (isUsual)
+        await t.test(`${subject.name}: invalid parameters are refused`, (t) => badParameters(t, agents, subject));
       await t.test(
         `${subject.name}: unsupported actions and unprivileged users are refused, and the working directory is ignored`,
         (t) => callers(t, agents, subject),

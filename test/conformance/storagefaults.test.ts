@@ -94,7 +94,7 @@ test('monitor and stop work when /run is full', async (t) => {
   await node.run(['mount', '-o', 'remount,size=64m', '/run']);
   t.not((await node.exec(['dd', 'if=/dev/zero', 'of=/run/filler', 'bs=4k'])).code, 0, 'it is full');
   // The storage is healthy, so all actions must have their normal results.
-  const full = { ...storage, situation: 'no room is left in the memory under /run', answers: {} };
+  const full = { ...storage, situation: 'the file system of /run is full', answers: {} };
   for (const agent of members)
     for (const action of ['monitor', 'monitor 10'] as const) await meets(t, agents, full, agent, action);
   const refused = await node.exec(['xcatha-setup', 'rollback']);

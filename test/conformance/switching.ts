@@ -30,7 +30,7 @@ for (const [layout, prepare] of [
   ['a directory', ':'],
   ['a separate file system', ownFileSystem],
 ] as const) {
-  test(`${layout}: late writes of a download and a job to the covered directory reach the shared data`, async (t) => {
+  test(`${layout}: writes of a download and a job to the hidden local directory are merged into the shared data`, async (t) => {
     const node = newNode(t);
     node.shell(prepare);
     await listLocal(node.attachment);
@@ -50,7 +50,7 @@ for (const [layout, prepare] of [
     t.equal(node.shell('test install -ef "$source" && echo attached'), 'attached\n');
   });
 
-  test(`${layout}: a removal leaves a filer below it as it is, and says so`, async (t) => {
+  test(`${layout}: a removal leaves a network mount below it unchanged, with a warning`, async (t) => {
     const node = newNode(t);
     node.shell(prepare);
     await mountFiler(t, node);
@@ -71,7 +71,7 @@ for (const [layout, prepare] of [
   });
 }
 
-test('a late change to a single file arrives through its mount', async (t) => {
+test('a change to a single file after the last copy is merged through its bind mount', async (t) => {
   const node = newNode(t);
   node.shell('rmdir install "$source"; printf old >install; cp -a install "$source"');
   await listLocal(node.attachment);
@@ -80,7 +80,7 @@ test('a late change to a single file arrives through its mount', async (t) => {
   t.strictSame([node.shell('cat install "$source"'), node.warnings], ['newernewer', []]);
 });
 
-test('the space for a removal counts the old files that a covered file system keeps', async (t) => {
+test('the space check of a removal counts the old files on a hidden local file system', async (t) => {
   const { shell, attachment } = newNode(t);
   shell(`${ownFileSystem}; head -c 6M /dev/urandom >install/image; cp -a install/. "$source"; ${cover}`);
   t.equal(await localSpaceProblem([attachment]), undefined, 'unchanged files need none');
@@ -90,7 +90,7 @@ test('the space for a removal counts the old files that a covered file system ke
   t.match(await localSpaceProblem([attachment]), /has 4.0 MiB free, xCAT's data needs 5.\d MiB beside the old files/);
 });
 
-test('the last pass copies an NFSv4 mount below the path', async (t) => {
+test('the final copy includes an NFSv4 mount below the path', async (t) => {
   const node = newNode(t);
   await mountFiler(t, node);
   await finishCopy({ from: node.path, to: node.source }, node.io);

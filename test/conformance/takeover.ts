@@ -195,7 +195,7 @@ test('a promotion score that is still low after a synchronisation is named', asy
   t.equal(await verdict(cib), 'ready', 'it does not matter after a failure');
 });
 
-test('of three nodes, each passive one has its own verdict', async (t) => {
+test('with three nodes, readiness is determined for each passive node', async (t) => {
   const cib = ban('xcat-db')(
     runningCluster(['mn1', 'mn2', 'mn3']).replace('name="clone-max" value="2"', 'name="clone-max" value="3"'),
   );

@@ -8,13 +8,14 @@ import { ip, nameFiles, placesOf, vip, vipTests } from './vip-node';
 
 vipTests('vip-names', {
   'unusual name resolution files work, and are restored byte for byte': oddFiles,
-  'the hosts file or nsswitch.conf is a link': linkedFiles,
+  'a hosts file or nsswitch.conf that is a link works, and stays a link': linkedFiles,
   'immutable name files only degrade the resource, and the address still starts': immutableFiles,
   'external changes to the host name or name resolution degrade the resource': drift,
   "stop removes xcatha's lines from files that were saved with CRLF meanwhile": savedWithCrlf,
   'a resolv.conf that another program writes is left alone': foreignResolvConf,
   'a generated resolv.conf that lists the address first is accepted': generatedResolvConf,
-  'with systemd-resolved the host asks the address, and named can forward to the stub': systemdResolved,
+  'with systemd-resolved the host queries the virtual address, and named can forward to the stub resolver':
+    systemdResolved,
   'start and stop succeed while systemd-resolved is down': systemdResolvedDown,
 });
 

@@ -14,9 +14,9 @@ vipTests('vip', {
   'start announces the address to the network (RA #977)': announced,
   'connections to the address hang after stop, unless cut_connections resets them': connections,
   'a client that connects before its service has started waits for up to the hold time': earlyClient,
-  'a UDP server that listens on all addresses replies from the one that was asked': udpReplies,
+  "a UDP server that listens on all addresses replies from the request's destination address": udpReplies,
   'stop succeeds with invalid parameters or without its saved state': stopRegardless,
-  'after a power cut nothing is active, and stop puts the names back': powerCut,
+  'after a power cut nothing is active, and stop restores the name resolution files': powerCut,
   'start and stop succeed after an action was killed': killed,
   'with an IPv6 address, start and stop succeed after an action was killed': killedIpv6,
 });

@@ -29,7 +29,7 @@ async function checksNotPassed(node: LabNode): Promise<{ id: string; state: stri
   return results.filter(({ state }: { state: string }) => state !== 'ok' && state !== 'skipped');
 }
 
-test('a pair on DRBD through power cuts, a broken link, a split brain and a new disk', async (t) => {
+test('a pair on DRBD recovers from power cuts, a broken link, a split brain and a disk replacement', async (t) => {
   const site = await blankPair(t, 'drbd-mariadb', { engine: 'mariadb', secondNetwork: true, dataDiskMb: 512 });
   let active = await setUpReplicated(site);
 
@@ -72,7 +72,7 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
     t.comment((await survivor.exec(['xcatha-setup', 'status'], limit)).stdout);
   });
 
-  await t.test('the administrator starts it from the old copy', async (t) => {
+  await t.test("the guide's commands start the surviving node from its outdated copy", async (t) => {
     const survivor = site.other(active);
     // The guide's longer case: DRBD knows that the copy is old.
     await survivor.run(['drbdadm', 'outdate', 'xcat']);
@@ -92,7 +92,7 @@ test('a pair on DRBD through power cuts, a broken link, a split brain and a new 
     t.match(await site.xcat(active, 'nodels'), /^cn1\ncn2\n?$/);
   });
 
-  await t.test('the other node returns to a split brain, which the guide repairs', async (t) => {
+  await t.test("the other node rejoins in split brain, and the guide's commands resolve that", async (t) => {
     const victim = site.other(active);
     await active.restoreNetwork('second');
     await victim.boot();

@@ -4,7 +4,7 @@ import { newcomer } from '../cluster/support/replacement-steps';
 import { blankPair, rejoin, setUpReplicated, waitPromotable, waitReplicated } from './drbd-pair';
 import { replaceHost } from './replacement';
 
-test('a pair on DRBD loses both hosts in turn, and then its file system', async (t) => {
+test('a pair on DRBD recovers from the loss of each host in turn, and of its file system', async (t) => {
   const site = await blankPair(t, 'drbd-replacement', { dataDiskMb: 256 });
   const first = await setUpReplicated(site);
   const second = site.other(first);

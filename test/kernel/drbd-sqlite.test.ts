@@ -12,7 +12,7 @@ const limit = { timeoutMs: 300_000 };
 /** This monitor keeps its interval until it has seen the suspended writes. */
 const watchesStorage = (operation: string) => operation.includes('id="xcat-shareddata-');
 
-test('a pair on DRBD, from blank disks to its removal', async (t) => {
+test('a pair on DRBD is set up on blank disks, fails over and is removed', async (t) => {
   const site = await blankPair(t, 'drbd-sqlite');
   const [first, second] = site.lab.nodes as [LabNode, LabNode];
   const configuration = () => first.run(['cibadmin', '--query', '--scope', 'configuration']);

@@ -6,7 +6,7 @@ import { apparmorDenials } from './support';
 
 // What the scenarios rely on in a lab of guests. Without these properties they could pass and show nothing.
 
-test('a lab of guests', async (t) => {
+test('a lab of virtual machines supports commands, network faults, fencing and reboots', async (t) => {
   const name = 'guests';
   const lab = await Lab.up({ name, kernel: {}, cluster: false, secondNetwork: true, log: (line) => t.comment(line) });
   t.teardown(() => lab.down());
@@ -35,7 +35,7 @@ test('a lab of guests', async (t) => {
     await waitUntil(() => apparmorDenials(first).join().includes('/etc/fstab'), 120_000, 'the denial is logged');
   });
 
-  await t.test('fencing needs no cable, and loses the page cache', async (t) => {
+  await t.test("fencing works without a network link, and discards the guest's page cache", async (t) => {
     await second.run(['sysctl', 'vm.dirty_writeback_centisecs=0']);
     await second.run(['sh', '-c', 'echo kept >/root/synced; echo >/root/cached; sync; echo lost >>/root/cached']);
     const running = second.exec(['sleep', '86400']);

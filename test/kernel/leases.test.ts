@@ -36,7 +36,7 @@ async function delegationFinding(node: LabNode) {
   return (await check(node)).find(({ id }) => id === 'storage-delegations');
 }
 
-test('the shared directory on NFSv4', async (t) => {
+test("a pair with its shared directory on NFSv4 fails over despite the lost node's lease", async (t) => {
   const site = await guestSite(t, 'leases', { storage: 'nfs' });
   const server = site.lab.node('storage');
   await lengthenLease(server, site.lab.nodes);

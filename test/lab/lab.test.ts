@@ -37,7 +37,7 @@ test('a lab comes up: two nodes that see each other, with quorum and fencing', a
   ]);
 });
 
-test('a command in a node', async (t) => {
+test('a command in a node gets its input and environment, returns its output, and is killed at its timeout', async (t) => {
   const node = lab.node('mn1');
   t.same(await node.exec(['sh', '-c', 'cat; echo wrong >&2; exit 3'], { input: 'in' }), {
     code: 3,
@@ -66,7 +66,7 @@ test('a command in a node', async (t) => {
 
 testConfinement(() => lab);
 
-test('files: in the node, on its disk, on the shared directory', async (t) => {
+test("files can be written on a node's disk, and those in the shared directory are visible to both nodes", async (t) => {
   const node = lab.node('mn1');
   await node.writeFile('/etc/some/new file', 'text\n', 0o600);
   t.equal(await node.run(['stat', '-c', '%a %s', '/etc/some/new file']), '600 5\n');
@@ -75,7 +75,7 @@ test('files: in the node, on its disk, on the shared directory', async (t) => {
   t.equal(await lab.node('mn2').readFile('/shared/by-mn1'), 'shared\n');
 });
 
-test('a stand-in for the NFS server tells what is exported, and in which order things were done', async (t) => {
+test('the stand-in for the NFS server records the exports and the order of the calls', async (t) => {
   const node = lab.node('mn1');
   const nfs = await standInForNfs(node);
   await node.writeFile('/etc/exports', '# two\n/srv *(rw)\n/nowhere *(ro)\n');
@@ -122,7 +122,7 @@ test('two labs side by side do not see each other', async (t) => {
   }
 });
 
-test('a machine has its network card as soon as it has a process', async (t) => {
+test('a container has its network interface as soon as its init process exists', async (t) => {
   const machine = outsideMachine({ name, nodes: [] });
   for (const round of [1, 2, 3, 4, 5]) {
     await powerOff(machine);

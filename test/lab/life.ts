@@ -69,7 +69,7 @@ export function testLife(lab: () => Lab): void {
     await lab().outside.run(['ping', '-c', '1', '-W', '2', cut.address]);
   });
 
-  test('poweroff and reboot from inside', async (t) => {
+  test('a node reboots and powers off cleanly from inside', async (t) => {
     const node = lab().node('mn2');
     const bootId = () => node.readFile('/proc/sys/kernel/random/boot_id');
     const before = await bootId();
@@ -88,7 +88,7 @@ export function testLife(lab: () => Lab): void {
 
 /** The end of a lab. */
 export function testDown(lab: () => Lab): void {
-  test('down leaves nothing', async (t) => {
+  test('taking the lab down leaves nothing on the host', async (t) => {
     t.not(tracesOf(lab().name).length, 0, 'there are traces to look for');
     await lab().down();
     t.same(tracesOf(lab().name), []);

@@ -91,7 +91,7 @@ test('two nodes that look like RHEL 9, with quorum and fencing, without crmsh', 
   ]);
 });
 
-test('nothing there has a Debian name', async (t) => {
+test("the nodes have none of Debian's units, paths or accounts", async (t) => {
   const node = lab.node('mn1');
   for (const unit of debianUnits) {
     t.not((await node.exec(['systemctl', 'cat', unit])).code, 0, `there is no unit ${unit}`);
@@ -103,7 +103,7 @@ test('nothing there has a Debian name', async (t) => {
   for (const account of ['bind', '_chrony', 'www-data', 'conservr']) t.notOk(accounts.includes(account), account);
 });
 
-test('the servers wait to be started, none at boot', async (t) => {
+test('the servers are disabled at boot, and no unit has failed', async (t) => {
   for (const unit of waiting) {
     t.equal((await lab.node('mn1').exec(['systemctl', 'is-enabled', unit])).stdout.trim(), 'disabled', unit);
   }

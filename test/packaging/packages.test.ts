@@ -180,7 +180,7 @@ test('on a processor that cannot run the executable, no way of installing replac
   t.match(await run(join(prefix, 'sbin/xcatha-setup'), ['--version']), /^xcatha-setup \d/);
 });
 
-test("the crm shell's wizard is known, and registers what generate writes", async (t) => {
+test('crm lists the wizard, which registers the same configuration as generate', async (t) => {
   t.match(await node.run(['crm', 'script', 'list', 'all']), /xcat-mn/);
   t.match(await node.run(['crm', 'script', 'show', 'xcat-mn']), /shared-directory/);
   const values = ['vip=10.88.0.100', 'shared-directory=/shared/xcat', 'nic=eth0', 'after=fs-xcat'];

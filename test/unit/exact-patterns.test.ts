@@ -9,7 +9,7 @@ function passes(assertion: string, found: unknown, pattern: unknown): boolean {
 }
 
 for (const assertion of ['match', 'matchStrict', 'has', 'hasStrict']) {
-  test(`in t.${assertion}, a list has no further items and an empty collection means none`, async (t) => {
+  test(`in t.${assertion}, a list pattern rejects additional items, and an empty pattern matches only an empty collection`, async (t) => {
     const cases = [
       { pattern: [], right: [], wrong: [1] },
       { pattern: [], right: [], wrong: {} },

@@ -16,7 +16,7 @@ function tableOf(...rows: Partial<Fault>[]): string[] {
   return text.slice(text.indexOf('\n## ')).split('\n').filter(Boolean);
 }
 
-test('the fault table has a section per situation, a row per agent and a column per action, in any input order', (t) => {
+test('the fault table has a section per fault, a row per agent and a column per action, in any input order', (t) => {
   const { id: _id, ...well } = fault;
   const lines = [
     '## It rains',

@@ -74,7 +74,7 @@ test('the script for pcs uses only listed options', async (t) => {
   t.strictSame(unlistedInScript(read(template)), []);
 });
 
-test('the scan finds what is not listed', async (t) => {
+test('the scan detects unlisted programs, options and directives', async (t) => {
   const cases = {
     "run('umount', [`--namespace=${pid}`, '--lazy'])": ['umount --namespace='],
     "const inside = ['--namespace=1']; run('umount', inside)": ['--namespace=1'],

@@ -36,7 +36,7 @@ test('a key that BIND or Kea quotes after a typing error is masked', async (t) =
   for (const [form, secret] of cases) t.equal(errorLine(form.replace('%', secret)), form.replace('%', '***'));
 });
 
-test('a key is masked before a long line loses its middle', async (t) => {
+test('a key is masked before a long line is truncated', async (t) => {
   t.notMatch(errorLine(`error: ${'a '.repeat(71)}${key} ${'b '.repeat(99)}`), key.slice(0, 4));
 });
 
@@ -144,7 +144,7 @@ test("names in xCAT's tables stay readable, and their secrets do not", async (t)
         t.notMatch(secrets.maskKeys(text), one.slice(6, 12), text);
 });
 
-test('an agent, which reads no table, knows the names in /etc/hosts, but not its comments', async (t) => {
+test("an agent's log leaves the names in /etc/hosts unmasked, but masks a key from a comment there", async (t) => {
   mkdirSync('/etc', { recursive: true });
   writeFileSync('/etc/hosts', `10.0.0.1 SD650v3r6c2n01.lab # ${key.slice(0, 30)}\n`);
   const file = join(t.testdir({}), 'pacemaker.log');

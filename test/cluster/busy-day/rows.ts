@@ -89,7 +89,7 @@ export function busyDayTests(engine: EngineName, usual: readonly string[] = Obje
 
   teardown(() => site?.lab.down());
 
-  test('a pair is set up on a disk of its own', async (t) => {
+  test('a pair is set up with its shared directory on a loop device', async (t) => {
     const log = (line: string) => t.comment(line);
     const choices = { engine, attach: 'symlink', ...(engine !== 'sqlite' && { movedBy: 'setup' as const }) } as const;
     site = await Site.fresh(process.env.LAB ?? `busy-day-${engine}`, log, choices);

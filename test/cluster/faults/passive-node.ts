@@ -53,7 +53,7 @@ const ofServers: Readonly<Record<EngineName, readonly Damage[]>> = {
   sqlite: [],
   postgresql: [
     {
-      what: 'the server has another version',
+      what: 'the database server has another version',
       ...removed('/usr/lib/postgresql/15/bin/postgres'),
       reason: /^standby-programs: postgresql cannot start: \/usr\/lib\/postgresql\/15\/bin\/postgres is missing/m,
     },
@@ -70,7 +70,7 @@ const ofServers: Readonly<Record<EngineName, readonly Damage[]>> = {
   ],
   mariadb: [
     {
-      what: 'the server has another version',
+      what: 'the database server has another version',
       make: `printf '#!/bin/sh\\necho mariadbd Ver 10.5.1-MariaDB\\n' > /usr/local/sbin/mariadbd; chmod +x /usr/local/sbin/mariadbd`,
       undo: 'rm /usr/local/sbin/mariadbd',
       reason: /^nodes-versions: mn\d has the database server 10\.11, this node 10\.5/m,
@@ -106,7 +106,7 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^standby-firewall: .*tcp port 3001 \(xcatd\)/m,
       },
       {
-        what: 'a rule names the virtual address',
+        what: 'a firewall rule matches the virtual address',
         ...firewall('c', 'ip daddr 10.88.0.100 tcp dport 80 drop'),
         reason: /^standby-firewall: (?!.*tcp port 53).*tcp port 80 \(http\)/m,
       },
@@ -118,7 +118,7 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^standby-web-server: the web server would not listen at 10\.88\.0\.100, port 8443/m,
       },
       {
-        what: 'only the active node lets that port in',
+        what: "only the active node's firewall allows that port",
         ...firewall('web', 'tcp dport 8443 drop'),
         reason: /^standby-firewall: .*tcp port 8443 \(http\)/m,
       },
@@ -175,7 +175,7 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^standby-units: the unit isc-dhcp-server is masked/m,
       },
       {
-        what: 'another program has a port',
+        what: "another program listens on a service's port",
         make: `systemd-run --quiet --unit=other perl -MIO::Socket::INET -e 'my $s = IO::Socket::INET->new(LocalPort => 3002, Listen => 1); sleep'`,
         undo: 'systemctl stop other',
         reason: /^standby-ports: tcp port 3002 of xcatd is held by process \d+ \(perl, unit other\)/m,
@@ -210,7 +210,7 @@ export function damagesFor(engine: EngineName): Record<string, readonly Damage[]
         reason: /^nodes-versions: mn\d has xCAT 2\.\S+, this node 1\./m,
       },
       {
-        what: 'rsyslog has a further rule',
+        what: 'rsyslog has an additional rule',
         make: "echo '*.* stop' > /etc/rsyslog.d/quiet.conf",
         undo: 'rm /etc/rsyslog.d/quiet.conf',
         reason: /^nodes-files: (?!.*\/opt\/xcat).*quiet\.conf is missing on/m,

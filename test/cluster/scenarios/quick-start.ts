@@ -70,7 +70,7 @@ export function quickStartTests(distribution: Distribution): void {
     await site.lab.cluster.waitQuorate();
   }
 
-  test('two hosts as their installer leaves them get the package and a cluster', async (t) => {
+  test('the package is installed and a cluster is created on two freshly installed hosts', async (t) => {
     await ensurePrograms({ 'dpkg-deb': 'dpkg', rpmbuild: 'rpm' }, (line) => t.comment(line));
     const file = await makePackage(distribution.packageKind, 'bun');
     const choices = { profile, secondNetwork, fencedBy: 'setup', withoutXcatha: true, withoutCluster: true } as const;
@@ -85,7 +85,7 @@ export function quickStartTests(distribution: Distribution): void {
     t.match(settings, /\.interface\.0\.knet_ping_interval .* = 100$/m);
   });
 
-  test("a site in production, under its first host's own address", async (t) => {
+  test("a production site runs under its first host's own address", async (t) => {
     computeNodes = await ComputeNodes.plugIn(site.lab);
     await site.xcat(mn1, 'chdef', '-t', 'site', 'dhcpinterfaces=eth0');
     await liveIn(site, mn1);

@@ -14,7 +14,7 @@ const cannotOpen = [
   'Verify that the xcatd daemon is running and that your SSL setup is correct.',
 ];
 
-test('a management node', async (t) => {
+test('a management node boots with the stand-in', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-faults', t));
   await node.writeFile('/etc/xcat-double.conf', 'pauses=0\n');
   // Without pauses, the restarts would exceed systemd's start limit.

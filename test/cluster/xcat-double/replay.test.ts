@@ -11,7 +11,7 @@ import { bringUpRecordedNode, replay, xcat } from './support';
 let lab: Lab;
 let node: LabNode;
 
-test('a fresh management node', async (t) => {
+test('on a fresh management node, read-only commands give the recorded output', async (t) => {
   ({ lab, node } = await bringUpRecordedNode('double-replay', t));
   await replay(t, node, reading);
 });
@@ -32,7 +32,7 @@ test('the certificate bears the name of the node', async (t) => {
   t.match(await node.readFile('/etc/xcat/cert/server-cert.pem'), /Subject: CN=xn1$/m);
 });
 
-test('objects and rows are written', (t) => replay(t, node, writing));
+test('commands that write objects and rows give the recorded output', (t) => replay(t, node, writing));
 
 test('DNS, DHCP and consoles are served by the real servers', (t) => replay(t, node, services));
 

@@ -65,18 +65,18 @@ async function named(): Promise<string> {
 
 const cases: readonly (readonly [what: string, steps: Step[], isEnded: boolean, anchor?: Anchor])[] = [
   ['a service with PrivateTmp', service, false],
-  ["a user's namespace that follows the host", rootless, false],
-  ["a user's namespace that follows a service", [...service, ['fork'], ...rootless], false],
-  ['a peer of the host', [['unshare']], false],
-  ["a slave's bind of the shared directory", [...slave, ['bind', shared, places[0]]], false],
-  ['a bind of another part of the disk', [...slave, ['bind', `${shared}/other`, places[0]]], false],
-  ["a user's own bind", [...rootless, ['bind', `${shared}/other`, places[0]]], false],
-  ['a mount inside a copy that follows', [...service, ['mount', 'tmpfs', `${shared}/other`]], false],
+  ["a user's namespace that is a slave of the host's", rootless, false],
+  ["a user's namespace that is a slave of a service's", [...service, ['fork'], ...rootless], false],
+  ["a namespace in the host's peer group", [['unshare']], false],
+  ["a slave namespace's bind mount of the shared directory", [...slave, ['bind', shared, places[0]]], false],
+  ['a bind mount of another part of the disk', [...slave, ['bind', `${shared}/other`, places[0]]], false],
+  ["a user's own bind mount", [...rootless, ['bind', `${shared}/other`, places[0]]], false],
+  ["a mount inside a slave copy of the disk's mount", [...service, ['mount', 'tmpfs', `${shared}/other`]], false],
   ['a private namespace with its own /proc', [...own('pid'), ['mount', 'proc', '/proc']], false],
   ['a private namespace around a chroot', [...own(), ['chroot', places[0]]], false],
   ['a container without programs', [...own(), ['rbind', top, places[0]], ['pivot', places[0]]], false],
   ['the private namespace of a thread', own(), false, 'thread'],
-  ['a private namespace that a descriptor keeps', own(), false, 'descriptor'],
+  ['a private namespace that a file descriptor keeps alive', own(), false, 'descriptor'],
   ['an idle overlay of an attached path', [...slave, ['overlay', over(install), places[0]]], false],
   ['an overlay of local directories', [...slave, ['overlay', over(places[1]), places[0]], ['chdir', places[0]]], false],
   [
@@ -85,7 +85,7 @@ const cases: readonly (readonly [what: string, steps: Step[], isEnded: boolean, 
     true,
   ],
   [
-    'an overlay of an overlay of a bind',
+    'an overlay of an overlay of a bind mount',
     [
       ...slave,
       ['bind', shared, places[1]],
@@ -97,15 +97,15 @@ const cases: readonly (readonly [what: string, steps: Step[], isEnded: boolean, 
   ],
   ['a process that has only mapped a file', [...own(), ['map', `${shared}/file`]], true],
   ["a user's private namespace", own('user'), true],
-  ['one that ignores SIGTERM', [...own('user'), ['ignore-term']], true],
-  ['one that is named like a daemon of the cluster', [...own('user'), ['name', 'corosync']], true],
-  ['one that a descriptor keeps', own('user'), true, 'descriptor'],
+  ['a process that ignores SIGTERM', [...own('user'), ['ignore-term']], true],
+  ['a process that is named like a cluster daemon', [...own('user'), ['name', 'corosync']], true],
+  ["a user's namespace that a file descriptor keeps alive", own('user'), true, 'descriptor'],
   ['a process that works in its private copy', [...own(), ['chdir', shared]], true],
   ['a private copy that another mount covers', [...own(), ['mount', 'tmpfs', `${top}/srv`]], true],
 ];
 
 for (const [what, steps, isEnded, anchor] of cases) {
-  test(`the disk is freed from ${what}, which ${isEnded ? 'is named first, and ended' : 'goes on'}`, async (t) => {
+  test(`a stop frees the disk from ${what}, which ${isEnded ? 'is reported beforehand, and killed' : 'keeps running'}`, async (t) => {
     const pid = await started(t, steps, anchor);
     if (isEnded) t.match(await named(), `(${pid})`);
     // Only the unmount shows whether the mounts of these two are locked.
@@ -136,39 +136,39 @@ for (const mode of ['bind', 'symlink'] as const) {
   );
 }
 
-test('a holder that its supervisor restarts is ended or unmounted again', async (t) => {
+test('if a supervisor restarts a process that blocks the unmount, the stop frees the disk again', async (t) => {
   const starts = await host.supervise([`cd ${places[0]}`, `cd ${places[0]}`, 'true']);
   await moves(t);
   t.equal(starts(), 3);
 });
 
-test('a stop fails if a supervisor restarts a holder for ever', async (t) => {
+test('a stop fails if a supervisor keeps restarting a process that blocks the unmount', async (t) => {
   await host.supervise(Array(100).fill(`cd ${places[0]}`));
   const { log, ...result } = await host.stop(undefined, 20_000);
   t.match(result, { code: 1, reason: /path-busy.*stays mounted/ }, 'the stop fails', { log });
 });
 
-test("the set-up's trial ends no process", async (t) => {
+test("the stop after the set-up's trial activation ends no process", async (t) => {
   const pid = await started(t, own('user'));
   t.match(await host.stop(undefined, undefined, { XCATHA_TRIAL: '1' }), { code: 0, log: /before the disk moves/ });
   t.ok(runs(pid));
 });
 
-test('a restart in place unmounts an idle bind, since the disk may move without another stop', async (t) => {
+test('a restart in place unmounts an idle bind mount, since the disk may move without another stop', async (t) => {
   host.scheduleDiskOn('mn1');
   const pid = await started(t, [...slave, ['bind', shared, places[0]]]);
   await moves(t, 'mn1');
   t.ok(runs(pid));
 });
 
-test('a namespace that only a mount in another namespace keeps is found', async (t) => {
+test('a stop frees the disk from a namespace that is kept alive only by a mount in another namespace', async (t) => {
   await tenant([...slave, ['pin', host.newPin()]]);
   await moves(t);
 });
 
 for (const mode of ['bind', 'symlink'] as const) {
   test(
-    `the host's own mounts stay when an image build's binds of them are unmounted, by ${mode}`,
+    `the host's own mounts stay when an image build's bind mounts of them are unmounted, with attach=${mode}`,
     async (t) => {
       const dev = places[0];
       host.sh('mount', '-t', 'tmpfs', 'tmpfs', dev);
@@ -211,7 +211,7 @@ test('the disk is freed if the scheduler cannot be asked', async (t) => {
   await moves(t, 'mn1');
 });
 
-test('a stop waits out a pause of the disk, and lets a writer finish', async (t) => {
+test('a stop waits for a frozen disk, and lets a writing process exit cleanly', async (t) => {
   const script = 'trap "echo >finished; exit" TERM; echo; while :; do echo >>written; sleep 0.1; done';
   await once(spawn('sh', ['-c', script], { cwd: install }).stdout, 'data');
   host.sh('fsfreeze', '--freeze', shared);
@@ -232,7 +232,7 @@ test('a stop waits out a pause of the disk, and lets a writer finish', async (t)
 
 for (const mode of ['bind', 'symlink'] as const) {
   test(
-    `a mount below a path is named before and after the shared data covers it, by ${mode}`,
+    `a mount below a shared path is reported before and after the shared data hides it, with attach=${mode}`,
     async (t) => {
       const deadline = Deadline.in(120_000);
       const attachment = { path: install, source: `${shared}/install` };

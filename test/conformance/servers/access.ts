@@ -27,7 +27,7 @@ async function noConnections(t: Test, agents: AgentNode, server: ServerUnderTest
   const hold = ['sh', '-c', 'setsid --fork "$@" </dev/null 2>/dev/null | grep -q held', 'sh', ...server.holdConnection];
   for (let held = 0; held < server.connections; held++)
     await waitUntil(async () => (await node.exec(hold)).code === 0, 120_000, 'a client holds a connection');
-  const full = faulty(server, 'the database server has no connection left');
+  const full = faulty(server, 'the database server has reached its connection limit');
   const said = { code: 190, id: 'db-connections' } as const;
   fault(t, await monitor(agents, server, 10), { ...full, ...said, action: 'monitor 10' });
   // Depth 0 does not connect.
@@ -65,7 +65,7 @@ async function noTables(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
   const { node } = agents;
   succeeds(t, await call(agents, server, 'start'));
   await node.run(server.sql('ALTER TABLE site RENAME TO site_away', 'xcatdb'));
-  const empty = { ...faulty(server, 'the database has no tables of xCAT'), code: 1, id: 'db-tables' } as const;
+  const empty = { ...faulty(server, "the database lacks xCAT's tables"), code: 1, id: 'db-tables' } as const;
   fault(t, await monitor(agents, server, 10), { ...empty, action: 'monitor 10' });
   succeeds(t, await call(agents, server, 'stop'));
   fault(t, await call(agents, server, 'start'), { ...empty, action: 'start' });

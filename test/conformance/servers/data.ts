@@ -36,7 +36,7 @@ async function noData(t: Test, agents: AgentNode, server: ServerUnderTest): Prom
   const place = `${mounted}${server.data}`;
   await agents.node.run(['mv', place, `${place}.away`]);
   await agents.node.run(['mkdir', place]);
-  const situation = faulty(server, 'the data of the database server is not there');
+  const situation = faulty(server, 'the data of the database server is missing');
   fault(t, await call(agents, server, 'start'), {
     ...situation,
     action: 'start',
@@ -88,7 +88,7 @@ async function diskFull(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
   succeeds(t, await agents.call('xcat-shareddata', 'start', shared(server)), 'the copy is attached');
   await node.exec(['dd', 'if=/dev/zero', `of=${mounted}/filler`, 'bs=1M']);
   await node.exec(['dd', 'if=/dev/zero', `of=${mounted}/filler2`, 'bs=1']);
-  const full = faulty(server, 'no room is left on the disk of the database');
+  const full = faulty(server, 'the disk of the database is full');
   const refused = await call(agents, server, 'start', 40_000);
   fault(t, refused, { ...full, action: 'start', code: 1, id: 'db-disk-full' });
   fault(t, await call(agents, server, 'stop'), { ...full, action: 'stop', code: 0 });

@@ -6,9 +6,9 @@ import { agent, call, faulty, mainPid, monitor, type ServerCases, type ServerUnd
 
 /** Cases in which a restart or a failover would not help, and their opposites. */
 export const waits: ServerCases = {
-  'a lock degrades the deep monitor without a limit, and the printed command ends it': locks,
-  'a standstill degrades the deep monitor until stall_timeout, and the server is then killed': standstill,
-  'a mistake in the shared configuration is named, fails no monitor, and clears when it is repaired': mistakes,
+  'a lock degrades the deep monitor without a time limit, and the printed command releases it': locks,
+  'a stall degrades the deep monitor until stall_timeout, and the server is then killed': standstill,
+  'an error in the shared configuration is reported until it is repaired, and fails no monitor': mistakes,
 };
 
 function impatient({ engine }: ServerUnderTest, stall_timeout = '1s') {
@@ -82,7 +82,7 @@ async function mistakes(t: Test, agents: AgentNode, server: ServerUnderTest): Pr
     return { place: `${file}:${text.split('\n').length}: `, undo: () => node.run(['tee', file], { input: was }) };
   };
   succeeds(t, await call(agents, server, 'start'));
-  const situation = faulty(server, 'the configuration of the database server has a mistake');
+  const situation = faulty(server, 'the configuration of the database server has an error');
   const named = { ...situation, code: 190, id: 'db-config' } as const;
   for (const [index, [file, lines]] of server.mistakes.entries()) {
     const { place, undo } = await append(file, lines);

@@ -144,7 +144,10 @@ async function rootKey(t: Test, agents: AgentNode): Promise<void> {
   }
   await node.run(['mount', '-t', 'tmpfs', '-o', 'size=8k', 'full', '/var/lib/xcatha']);
   await node.exec(['dd', 'if=/dev/zero', 'of=/var/lib/xcatha/filler', 'bs=1k']);
-  const full = { agent: 'xcat-services', situation: 'no room in /var/lib/xcatha on the node that takes over' };
+  const full = {
+    agent: 'xcat-services',
+    situation: 'the file system of /var/lib/xcatha is full on the node that takes over',
+  };
   fault(t, await act(agents, 'start'), { ...full, action: 'start', code: 0 });
   const lacking = await agents.monitor('xcat-services', {}, 0);
   fault(t, lacking, { ...full, action: 'monitor', code: 190, id: 'luggage-lost' });

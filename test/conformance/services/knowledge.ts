@@ -9,7 +9,7 @@ export const knowledge: Cases = {
   'manual edits are overwritten only with regenerate=always, and a copy is kept': keptEdits,
   'an empty console configuration is generated once, and the first console survives a move': laterConsoles,
   'a lost DNS configuration is regenerated once xcatd is back': regeneratesOnceXcatdIsBack,
-  'DNS that xcat-network has taken over outlasts a stop of xcat-services': takenOver,
+  'DNS keeps running after a stop of xcat-services if xcat-network has taken it over': takenOver,
 };
 
 const few = { services: 'xcatd,named,dhcpd' };

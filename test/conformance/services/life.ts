@@ -10,7 +10,7 @@ export const life: Cases = {
   'the monitor detects a stopped or killed service': losses,
   'systemd restarts a killed network service or console server, and no other': restartedBySystemd,
   'the deep monitor detects a web server that does not serve /install': webServer,
-  'silent DNS and DHCP servers degrade, and fail after stall_timeout': silentServers,
+  'DNS and DHCP servers that do not answer degrade the resource, and fail it after stall_timeout': silentServers,
   'the parameter services selects what is started': chosenServices,
   'stop ends suspended and stray xcatd processes': stopsStrayProcesses,
   'stop also ends a service that xCAT restarts meanwhile': startedMeanwhile,
@@ -130,7 +130,7 @@ async function webServer(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await agents.monitor(agent, few, 10));
   await configure('Redirect 404 /install\n');
   succeeds(t, await agents.monitor(agent, few), 'it runs');
-  const situation = 'the web server runs and does not serve what nodes install from';
+  const situation = 'the web server runs but does not serve /install';
   const said = { situation, action: 'monitor 10' } as const;
   fault(t, await monitorUntil(agents, 190, 10), { agent, ...said, code: 190, id: 'service-degraded' });
   const important = { ...few, critical: 'xcatd,http' };

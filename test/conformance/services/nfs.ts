@@ -6,8 +6,8 @@ import { nfsLog, nfsServer } from './standins';
 
 /** NFS, by a stand-in for exportfs and the unit. test/kernel has the real server and its clients. */
 export const nfsExports: Cases = {
-  'NFS exports of the shared data': sharedExports,
-  'an NFS server that also has exports of the host': guest,
+  'the NFS server is started and monitored only if shared data is exported': sharedExports,
+  "an NFS server that also has the host's own exports keeps running after a stop": guest,
 };
 
 const started = 'start as xcat-management-node';

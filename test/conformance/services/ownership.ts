@@ -58,7 +58,7 @@ async function otherTables(t: Test, agents: AgentNode): Promise<void> {
   const outcome = await agents.monitor(agent, alone, 10);
   await node.run(['umount', place]);
   await node.run(['rm', '-r', copy]);
-  const situation = 'xcatd works on other tables than those that /etc/xcat leads to';
+  const situation = 'xcatd has other tables open than those in /etc/xcat';
   fault(t, outcome, { agent, situation, action: 'monitor 10', code: 1, id: 'wrong-data' });
   succeeds(t, await agents.monitor(agent, alone, 10));
 }
@@ -91,7 +91,7 @@ async function otherMaster(t: Test, agents: AgentNode): Promise<void> {
   succeeds(t, await act(agents, 'stop'));
   succeeds(t, await act(agents, 'start'), 'a start with it');
   t.match(await node.run(['dig', '+short', '@10.88.0.100', 'cn1.xl.test']), '10.88.0.11', 'DNS answers');
-  await told('site.master is another address since before the start');
+  await told('site.master was changed before the start');
   await xcat(node, 'chtab', 'key=master', 'site.value=10.88.0.100');
   succeeds(t, await agents.monitor(agent, {}, 10), 'corrected, all is well');
 }

@@ -8,7 +8,7 @@ export const sharedFaults: Cases = {
   'a typing error in dhcpd.conf stops only DHCP, and a takeover serves the entries made before it': dhcpTypo,
   'a missing interface in site.dhcpinterfaces stops only DHCP': missingInterface,
   'errors in an include, a zone and conserver.cf are reported before the next start': unloadedErrors,
-  'a switch to Kea is followed, and a typing error in its file stops only DHCP': keaTypo,
+  'Kea is monitored after a switch to it, and a typing error in its file stops only DHCP': keaTypo,
   'a stopped name server is started again, and fails the monitor if this host cannot run it': stoppedServer,
   'a name server that lacks a library fails the monitor, even after an edit': brokenHost,
   'a takeover regenerates the zones that an interrupted makedns -n has deleted': deletedZones,

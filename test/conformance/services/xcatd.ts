@@ -15,7 +15,7 @@ export const daemon: Cases = {
   'the monitor fails if xcatd is suspended or does not answer': stopped,
   'the deep monitor waits for a busy xcatd': busy,
   'start fails if xcatd cannot connect to its database': waiting,
-  'start fails if another program has a port of xcatd': takenPorts,
+  'start fails if another program listens on a port of xcatd': takenPorts,
   'the deep monitor fails if certificates are missing or from different CAs': certificates,
 };
 
@@ -45,14 +45,14 @@ async function stopped(t: Test, agents: AgentNode): Promise<void> {
   await node.run(['pkill', '-STOP', '--full', '^xcatd: SSL listener']);
   const short = await agents.monitor(agent);
   const hung = { agent, code: 1, id: 'xcatd-hung' } as const;
-  fault(t, short, { ...hung, situation: 'somebody has stopped xcatd (SIGSTOP)', action: 'monitor' });
+  fault(t, short, { ...hung, situation: 'xcatd is suspended (SIGSTOP)', action: 'monitor' });
   t.match(short.reason, /is stopped \(SIGSTOP\): xcatd: SSL listener/);
   await node.run(['pkill', '-CONT', '--full', '^xcatd: SSL listener']);
   succeeds(t, await agents.monitor(agent));
   // Drop the packets to the port, so that requests are never answered.
   await node.run(['nft', 'add table inet deaf; add chain inet deaf in { type filter hook input priority 0; }']);
   await node.run(['nft', 'add rule inet deaf in tcp dport 3001 drop']);
-  const situation = 'xcatd takes requests and never answers them';
+  const situation = 'xcatd accepts requests and never answers them';
   // Depth 0 only reads /proc.
   fault(t, await agents.monitor(agent), { agent, situation, action: 'monitor', code: 0 });
   const ask = (parameters: Parameters, timeoutMs: number) =>
@@ -80,7 +80,7 @@ async function busy(t: Test, agents: AgentNode): Promise<void> {
   const outcome = await agents.call(agent, 'monitor', alone, { interval: 60_000, depth: 10, timeoutMs: 120_000 });
   t.ok((await clients()) <= 3, 'the monitor has waited for two rounds of requests');
   await node.exec(['pkill', '--exact', 'rpower']);
-  const situation = 'xcatd is at work on as many requests as it serves at a time, and answers others later';
+  const situation = 'xcatd is at its limit of concurrent requests, and answers late';
   fault(t, outcome, { agent, situation, action: 'monitor 10', code: 0 });
   await xcat(node, 'chtab', '-d', 'key=xcatmaxconnections', 'site');
 }
@@ -91,7 +91,7 @@ async function waiting(t: Test, agents: AgentNode): Promise<void> {
   await node.writeFile(cfgloc, 'Pg:dbname=xcatdb;host=10.88.0.100|xcatadm|VerySecret7\n', 0o600);
   const outcome = await agents.call(agent, 'start', { ...alone, database: 'postgresql' }, { timeoutMs: 30_000 });
   await node.run(['rm', cfgloc]);
-  const situation = 'the database does not let xcatd in';
+  const situation = "the database refuses xcatd's connection";
   fault(t, outcome, { agent, situation, action: 'start', code: 1, id: 'xcatd-waits' });
   t.match(outcome.reason, /waits for its database on 10\.88\.0\.100/);
   t.notMatch(outcome.reason, 'VerySecret7');
@@ -117,7 +117,7 @@ async function takenPorts(t: Test, agents: AgentNode): Promise<void> {
   ends(t, outcome, 1, 'service-down', 'two losses at once, one of them critical');
   t.match(outcome.reason, /in\.tftpd.*; http: unit apache2 has no process/);
   await node.run(['systemctl', 'restart', 'xcatd']);
-  const situation = 'a service is down that is not critical';
+  const situation = 'a non-critical service is down';
   const said = { code: 190, id: 'service-degraded' } as const;
   fault(t, await agents.monitor(agent), { agent, situation, action: 'monitor', ...said });
   await free(agents, '80');
@@ -146,9 +146,9 @@ async function certificates(t: Test, agents: AgentNode): Promise<void> {
   cpSync(there ?? '', join(node.root, foreign), { recursive: true });
   succeeds(t, await act(agents, 'start', alone));
   const damages: readonly [what: string, path: string, says: RegExp, instead?: string][] = [
-    ["xcatd's are gone", '/etc/xcat/cert', /\/etc\/xcat\/cert cannot be read/],
-    ["root's are gone", '/root/.xcat', /root's client certificate in \/root\/\.xcat is missing/],
-    ["root's are of another authority", '/root/.xcat', /signed by different authorities/, foreign],
+    ['the server certificate is missing', '/etc/xcat/cert', /\/etc\/xcat\/cert cannot be read/],
+    ["root's client certificate is missing", '/root/.xcat', /root's client certificate in \/root\/\.xcat is missing/],
+    ["root's client certificate is from another CA", '/root/.xcat', /signed by different authorities/, foreign],
   ];
   for (const [what, path, says, instead] of damages) {
     // A mount over the place that the path leads to hides what is there.

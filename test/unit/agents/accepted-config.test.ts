@@ -75,7 +75,7 @@ for (const [witness, reload] of [
   ['rndc', { loadedIn: 2999 }],
   ['the journal', { journal: 'reloading configuration succeeded\n' }],
 ] as const) {
-  test(`a valid edit is accepted only once ${witness} shows a reload`, async (t) => {
+  test(`a valid edit becomes the accepted configuration only once ${witness} shows a reload`, async (t) => {
     const { world, edit, acceptedAfterReview } = await node(t);
     edit(edited);
     t.equal(await acceptedAfterReview(), good);
@@ -93,7 +93,7 @@ test('a mistyped zone file name is not accepted after a reload, and a takeover f
   t.equal(text(), good);
 });
 
-test('bad zone data stays a shared fault in a takeover, and an unrelated edit stays in place', async (t) => {
+test('a takeover with bad zone data reports zone-rejected, and does not revert an unrelated edit', async (t) => {
   const { world, edit, text, takeOver } = await node(t);
   edit(edited);
   world.isZoneBad = true;
@@ -101,7 +101,7 @@ test('bad zone data stays a shared fault in a takeover, and an unrelated edit st
   t.equal(text(), edited);
 });
 
-test('local files that a lost bind mount has uncovered are not accepted', async (t) => {
+test('local files that a lost bind mount has exposed do not become the accepted configuration', async (t) => {
   const { world, edit, acceptedAfterReview } = await node(t, '/etc/bind/named.conf');
   running.remember('xcat-network', {
     services: [named],

@@ -43,7 +43,7 @@ test('after makehosts -n, the virtual host name resolves until the address stops
   t.equal(hosts(), generated);
 });
 
-test('after makehosts -n, only the lines that the cluster uses come back, once', async (t) => {
+test('after makehosts -n, only the /etc/hosts lines that the cluster uses are restored, without duplicates', async (t) => {
   const used = '10.0.0.100 xcatmn\n10.0.0.2\tmn2.cluster mn2 # peer\n10.0.0.62 mn2-BMC\n10.0.0.5 filer\n';
   await afterMakehosts(t, `${used}10.0.0.70 printer\n`, generated);
   await keepNames();

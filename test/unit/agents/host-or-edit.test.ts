@@ -72,7 +72,7 @@ const servers = [
 ];
 
 for (const { name, unit, checker, file } of servers) {
-  test(`${unit}: an edit is blamed only if the checker passes the accepted text on this host`, async (t) => {
+  test(`${unit}: a failure is attributed to an edit only if the accepted configuration passes the check on this host`, async (t) => {
     let damage: ReturnType<Program>;
     const check = () => damage ?? (read(file).includes('typo') ? rejects(`${file}:2: unknown word`) : undefined);
     const { accept, blamed } = await node(t, { [file]: 'good;\n' }, { [checker]: check });
@@ -94,7 +94,7 @@ for (const { name, unit, checker, file } of servers) {
   });
 }
 
-test('a line number does not blame an edit if the accepted text cannot be checked on this host', async (t) => {
+test('an error with a line number is attributed to the host if the accepted configuration cannot be checked there', async (t) => {
   const [file, named] = ['/etc/named.conf', { name: 'named', units: ['named'] }];
   const { accept, blamed } = await node(
     t,
@@ -116,7 +116,7 @@ for (const [what, zone, file, message, logged, culprit] of [
   ['its file is on this host only', 'lab', '/srv', servfail, '', 'host'],
   ['the unit refuses to start because of it', 'other', '/var/named', 'no process', '_default/other/IN: bad', 'edit'],
 ]) {
-  test(`a bad zone is ${culprit === 'host' ? 'not ' : ''}blamed if ${what}`, async (t) => {
+  test(`a failure is ${culprit === 'host' ? 'not ' : ''}attributed to a bad zone if ${what}`, async (t) => {
     const failed = (name) =>
       `${file}/db.${name}:5: near '//': extra input text\nzone ${name}/IN: not loaded due to errors.\n`;
     const stdout = failed('first') + failed(zone);
@@ -136,7 +136,7 @@ const kea = { name: 'dhcpd', units: ['kea-dhcp4'] };
 const keaFile = '/etc/kea/kea-dhcp4.conf';
 const keaLog = '/var/log/kea/dhcp4.log';
 
-test('an edit that names something which this host lacks is blamed only if the other host lacks it too', async (t) => {
+test('a missing interface or file is attributed to the edit only if the other host lacks it too', async (t) => {
   const check = () => (read(keaFile) === '{}' ? undefined : rejects(read(keaFile)));
   const { accept, blamed } = await node(t, { [keaFile]: '{}' }, { 'kea-dhcp4': check });
   await accept(kea);
@@ -163,7 +163,7 @@ test('a deleted include is a fault of the shared data', async (t) => {
   t.equal(await blamed(named), 'edit');
 });
 
-test('a server that does not listen is blamed on an edit only if that changed where it listens', async (t) => {
+test('a failure to listen is attributed to an edit only if the edit changed the listening addresses', async (t) => {
   const conf = (address: string, comment = '') => `options { listen-on { ${address}; }; };\n${comment}`;
   const isc = (subnet: string, comment = '') => `subnet ${subnet} netmask 255.255.255.0 { }\n${comment}`;
   const files = { '/etc/named.conf': conf('any'), '/etc/dhcp/dhcpd.conf': isc('10.5.0.0') };
@@ -210,9 +210,9 @@ const loadFailed = `ERROR DHCP4_CONFIG_LOAD_FAIL configuration error using file:
 const noVerdict = rejects('Unable to open file');
 
 for (const [what, journal, checked, expected] of [
-  ['a signal, and no verdict of the checker', reloaded, noVerdict, false],
-  ["a signal, the checker's approval and Kea's refusal", loadFailed + reloaded, undefined, false],
-  ["a signal and the checker's approval", reloaded, undefined, false],
+  ['a reload signal without a result of the configuration check', reloaded, noVerdict, false],
+  ["a reload signal, a passed configuration check and Kea's refusal", loadFailed + reloaded, undefined, false],
+  ['a reload signal and a passed configuration check', reloaded, undefined, false],
   ["Kea's own confirmation", `${loadFailed}INFO DHCP4_CONFIG_COMPLETE\n${reloaded}`, noVerdict, true],
 ] as const) {
   test(`after ${what}, an edit is ${expected ? '' : 'not '}accepted`, async (t) => {
@@ -240,7 +240,7 @@ function loggedIn(seconds: number, text: string): string {
   return `${new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().replace('T', ' ').slice(0, -1)} ${text}`;
 }
 
-test('a Kea that logs to a file is heard there', async (t) => {
+test('if Kea logs to a file, the result of a reload is read from that file', async (t) => {
   const { world, run, isAccepted } = await withKea(t);
   writeFileSync('/proc/uptime', '9000.00 900.00\n');
   symlinkSync(keaLog, `/proc/${unitProcesses('kea-dhcp4')[0]}/fd/3`);
@@ -288,7 +288,7 @@ async function withKeptEdit(t: Test) {
   return { run, move, reported, kept: (await reported(0))[0] };
 }
 
-test('an edit that a takeover has set aside is reported after later edits and moves, until it is deleted', async (t) => {
+test('an edit that a takeover has reverted is reported after later edits and moves, until its saved copy is deleted', async (t) => {
   const { run, move, reported, kept } = await withKeptEdit(t);
   t.match(await run('monitor'), { code: 190, reason: /^\[config-replaced\] .*; delete that to end this notice/ });
   writeFileSync(consoles, `${oneConsole}# something else\n`);
@@ -303,7 +303,7 @@ test('an edit that a takeover has set aside is reported after later edits and mo
   t.strictSame(await run('monitor'), success);
 });
 
-test('a second edit that is set aside does not hide the first, and each notice ends when its copy is put back', async (t) => {
+test('two reverted edits are both reported, each until its saved copy is restored or deleted', async (t) => {
   const { run, move, reported, kept } = await withKeptEdit(t);
   await move(`${oneConsole}another typo\n`);
   const [first, second] = await reported(10);
@@ -315,7 +315,7 @@ test('a second edit that is set aside does not hide the first, and each notice e
   t.strictSame(await run('monitor'), success);
 });
 
-test('an edit that 0.4.0 has set aside on this node is reported until its directory is deleted', async (t) => {
+test('an edit that release 0.4.0 has reverted on this node is reported until its saved copy is deleted', async (t) => {
   const { run } = await withConserver(t, oneConsole);
   const replaced = { message: 'the edit is kept', kept: '/shared/.xcatha/kept/conserver-1', digest: 'old' };
   mkdirSync(replaced.kept, { recursive: true });
@@ -380,7 +380,7 @@ for (const [what, conf, deleted, isRegenerated] of [
   ['a reverse zone', generated, [zones[1]], false],
   ["one zone of a site's own named.conf", declared, [zones[0]], false],
 ] as const) {
-  test(`a start without ${what} ${isRegenerated ? 'regenerates' : 'does not regenerate'} them`, async (t) => {
+  test(`a start without ${what} ${isRegenerated ? 'runs' : 'does not run'} makedns -n`, async (t) => {
     const { mn1, run, isWhole } = await withNamed(t, conf);
     for (const path of deleted) rmSync(path);
     const record = `${luggage}/service-named.json`;
@@ -399,7 +399,7 @@ test('a start repeats an interrupted makedns -n before named serves the partial 
   t.strictSame(order, ['makedns -n', 'systemctl start named.service']);
 });
 
-test('an interrupted makedns -n that no start has repeated is reported, and a running one is not', async (t) => {
+test('the deep monitor reports an interrupted makedns -n that no start has repeated, but not a running one', async (t) => {
   const { mn1, run } = await withNamed(t, generated);
   const interrupted = {
     code: 190,
@@ -421,7 +421,7 @@ for (const [when, isFirst] of [
   ['after an administrator ran it', false],
   ['at the first start', true],
 ] as const) {
-  test(`if a zone refuses the updates of makedns -n ${when}, one start runs it and later ones serve what loads`, async (t) => {
+  test(`if a zone refuses the updates of makedns -n ${when}, only one start runs it, and named serves the other zones`, async (t) => {
     const outcome = { isRefused: false };
     const { mn1, run } = await withNamed(t, generated, outcome);
     outcome.isRefused = true;
@@ -443,7 +443,7 @@ for (const [when, isFirst] of [
   });
 }
 
-test('a makedns -n that fails before it deletes anything leaves no mark, and is tried again', async (t) => {
+test('a makedns -n that fails before it deletes anything leaves no marker file, and is retried', async (t) => {
   const outcome = { isInvalid: false };
   const { mn1, run } = await withNamed(t, generated, outcome);
   outcome.isInvalid = true;

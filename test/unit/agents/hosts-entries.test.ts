@@ -231,7 +231,7 @@ test('after a power cut, a last line without a newline stays', async (t) => {
   t.equal(disks.left, `${withNodes(base, [cn1])}10.0.0.80 my_printer`);
 });
 
-test('a repeated start that fails leaves nothing of the other host behind', async (t) => {
+test("after a repeated start has failed, the stop removes the other host's entries from /etc/hosts", async (t) => {
   const { move, stop, host, roleState } = await pair(t, `${withNodes(base, [cn1])}10.0.0.9 nas\n`);
   await move();
   host.refuse('write /etc/hosts');

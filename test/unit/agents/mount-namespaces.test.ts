@@ -74,7 +74,7 @@ const umount = 'nsenter --mount=/proc/700/task/700/ns/mnt --root=/ umount --no-c
 
 for (const [what, theirs, words, directory] of [
   ['a copy of a detached path', [slave(), install()], './install'],
-  ['a bind of the shared directory', [slave(), `13 11 8:16 / /mnt/x rw master:2 - ${disk}`], './mnt/x'],
+  ['a bind mount of the shared directory', [slave(), `13 11 8:16 / /mnt/x rw master:2 - ${disk}`], './mnt/x'],
   [
     'a mount in the shared directory',
     [slave(), '13 12 0:7 / /shared/a/proc rw - proc proc rw'],
@@ -112,7 +112,7 @@ for (const [dropIn, names] of [
   [ownDropIns.runtime, []],
   ['50-pacemaker.conf', []],
 ] as const) {
-  test(`a service with ${dropIn} that works in its own bind is ${names.length ? 'named' : 'left to the cluster'}`, async (t) => {
+  test(`a service with ${dropIn} that uses its own bind mount is ${names.length ? 'reported' : 'left to the cluster'}`, async (t) => {
     nodeWith(t, { theirs: [slave(), install()] });
     fs.symlinkSync('/proc/700/ns/user', '/proc/700/task/700/ns/user');
     fs.symlinkSync('/proc/700/ns/user', '/proc/self/ns/user');
@@ -132,7 +132,7 @@ test('stop succeeds if the unmount fails because the process has ended', async (
 const gfs2 = 'gfs2 /dev/sdb rw';
 const nfs = 'nfs4 filer:/xcat rw';
 for (const [what, scene] of [
-  ['a copy that follows the host', { theirs: [slave()] }],
+  ["a slave copy of the host's mount", { theirs: [slave()] }],
   ['a local disk at an attached path', { theirs: [slave(), '13 11 8:32 / /install rw - xfs /dev/sdc rw'] }],
   [
     'a partition above the directory if nothing was attached',

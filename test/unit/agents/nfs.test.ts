@@ -172,7 +172,7 @@ test('where lockd runs for mounts of the host, NFSv3 clients get the grace perio
   t.strictSame(saved(savedClients).v4, ['0a']);
 });
 
-test('an NFSv4.0 client that the kernel has not recorded again is saved, and known after a restart', async (t) => {
+test("an NFSv4.0 client that is missing from the kernel's recovery records is saved and restored", async (t) => {
   const { records, network } = await node(t, { '/etc/exports': '/install *(ro)\n/home *(rw)\n' });
   t.strictSame(await network('start'), success);
   write('/proc/fs/nfsd/clients/3/info', 'status: confirmed\nname: "A\\x00\\x22"\nminor version: 0\n');

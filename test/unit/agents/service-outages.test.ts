@@ -49,7 +49,7 @@ const unitFile = (unit: string) => `/lib/systemd/system/${unit}.service`;
 /** What removing a package can leave behind. */
 const leftovers: Readonly<Record<string, () => void>> = {
   nothing: () => undefined,
-  'a mask': () => {
+  'a masked unit': () => {
     mkdirSync('/etc/systemd/system', { recursive: true });
     mkdirSync('/dev');
     writeFileSync('/dev/null', '');

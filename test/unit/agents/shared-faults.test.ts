@@ -92,7 +92,7 @@ async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
   return { mn1, world, run, restart, takeOver, edit, text };
 }
 
-test('a typing error keeps only its own service down, and is left alone by a restart in place', async (t) => {
+test('a configuration error keeps only its own service down, and a restart in place does not revert the edit', async (t) => {
   const { mn1, run, restart, edit, text } = await node(t);
   await edit(bad);
   mn1.systemd.end('conserver');
@@ -137,7 +137,7 @@ test('a known configuration error is checked and logged once, and hides no failu
   t.match(await run('monitor'), { code: 1, reason: /^\[service-down\] http/ });
 });
 
-test('a crashed service fails the monitor if its time to wait runs out during the search for a cause', async (t) => {
+test('a crashed service fails the monitor even if the search for a cause times out', async (t) => {
   const { mn1, world, run } = await node(t);
   t.intercept(require('../../../lib/services/faults/shared-fault'), 'sharedFault', {
     value: (_service, _problem, _site, { deadline }) => deadline.reserving(2900).sleep(60_000),
@@ -147,7 +147,7 @@ test('a crashed service fails the monitor if its time to wait runs out during th
   t.match(await run('monitor'), { code: 1, reason: /^\[service-down\] http/ });
 });
 
-test('an error that is not loaded yet is named by status and the deep monitor', async (t) => {
+test('status and the deep monitor report an error in a configuration that is not loaded yet', async (t) => {
   const { run, edit } = await node(t);
   await edit(bad);
   const reason = /conserver would not start: \/etc\/conserver\.cf:4/;
@@ -167,7 +167,7 @@ test('a takeover replaces an invalid configuration with the last one that starte
   t.strictSame([text(), mn1.files()[kept + file]], [`${good}# later\n`, bad]);
 });
 
-test('the notice of a kept edit ends when the copy is deleted', async (t) => {
+test('a reverted edit is no longer reported once its saved copy is deleted', async (t) => {
   const { run, takeOver, edit } = await node(t);
   await edit(bad);
   await takeOver();
@@ -176,7 +176,7 @@ test('the notice of a kept edit ends when the copy is deleted', async (t) => {
   t.strictSame(await run('monitor', 10), success);
 });
 
-test('a takeover on a broken host fails, and puts a valid edit back', async (t) => {
+test('a takeover on a broken host fails, and leaves a valid edit in place', async (t) => {
   const { mn1, world, takeOver, edit, text } = await node(t);
   await edit(`${good}# valid\n`);
   world.isHostBroken = true;
@@ -197,7 +197,7 @@ test('after an upgrade, a rejected file without an accepted copy is not regenera
   t.match(mn1.files()[acceptedFile], '# by hand');
 });
 
-test('a start that fails for an unknown reason fails over once, and again only after the service has worked', async (t) => {
+test('a start failure with unknown cause fails over once, and again only after the service has run', async (t) => {
   const { mn1, world, run, restart } = await node(t);
   world.isHostBroken = true;
   for (const turn of ['first', 'second']) t.match(await restart(), { code: 1 }, `${turn} failure on one node`);
@@ -294,7 +294,7 @@ for (const [what, unitState, request] of [
   ['a restart', 'ActiveState=deactivating\nJob=7\n', 'lsdef'],
   ["xCAT's command", 'ActiveState=inactive\n', 'makeconservercf'],
 ] as const) {
-  test(`a service that ${what} keeps down for longer than a monitor waits is degraded, and fails after minutes`, async (t) => {
+  test(`a service that stays down during ${what} is degraded at first, and fails after minutes`, async (t) => {
     const { mn1, world, run } = await node(t);
     mn1.systemd.end('conserver');
     mn1.systemd.begin(`xcatd SSL: ${request} for root@localhost`, 6_000_000);
@@ -342,7 +342,7 @@ test('a stopped xcatd is not started while the shared data is detached', async (
   t.notOk(mn1.systemd.running().includes('xcatd'));
 });
 
-test('status names the bad line of a stopped server before any monitor, and the kept edit after a takeover', async (t) => {
+test('status names the bad line of a stopped server before any monitor, and the reverted edit after a takeover', async (t) => {
   const { mn1, takeOver, edit } = await node(t);
   const facts = async () => (await serviceFacts()).find(({ name }) => name === 'conserver');
   await edit(bad);
@@ -352,7 +352,7 @@ test('status names the bad line of a stopped server before any monitor, and the 
   t.match((await facts())?.notice, /conserver\.cf:4.*kept in \/shared\//);
 });
 
-test('a service that a restart leaves no time to ask is not reported as healthy', async (t) => {
+test('a service whose restart leaves the monitor no time to query it is reported as service-unchecked', async (t) => {
   const { mn1, world, run } = await node(t);
   mn1.systemd.end('apache2');
   let polls = 0;
@@ -369,7 +369,7 @@ test('a service that a restart leaves no time to ask is not reported as healthy'
   t.strictSame(await run('monitor', 10), success);
 });
 
-test('status shows a request that has failed, until one is answered', async (t) => {
+test('status shows a failed request to a service until a later request succeeds', async (t) => {
   const { world, run } = await node(t);
   const problem = async () => (await serviceFacts()).find(({ name }) => name === 'xcatd')?.problem;
   Object.assign(world, { lsxcatd: denial, rule: 'deny' });

@@ -45,7 +45,7 @@ async function node(t: Test) {
   return { mn1, world, run };
 }
 
-test('silence degrades, a standstill fails, and an answer ends both', async (t) => {
+test('an xcatd that does not answer is degraded, fails after a stall, and is healthy once it answers', async (t) => {
   const { world, run } = await node(t);
   t.match(await run('monitor', 6), { code: 190, reason: /^\[xcatd-busy\] .*load 31\.2, 14 in I\/O wait\)$/ });
   t.match(await run('monitor'), { code: 1, reason: /^\[xcatd-hung\] xcatd hangs: no answer and no progress/ });
@@ -53,20 +53,20 @@ test('silence degrades, a standstill fails, and an answer ends both', async (t) 
   t.strictSame(await run('monitor'), success);
 });
 
-test('a lock is the reason however long it lasts, and the standstill begins when it has ended', async (t) => {
+test('an xcatd that waits for a database lock is reported as db-locked, and the wait is not counted as a stall', async (t) => {
   const { world, run } = await node(t);
   world.why = async () => lock;
   t.strictSame(await run('monitor'), { code: 190, reason: '[db-locked] session 4711 holds a lock' });
   t.throws(() => readFileSync('/run/resource-agents/xcatha/standstill+xcatd.json'), { code: 'ENOENT' });
 });
 
-test('a search for the cause that does not end leaves xcatd busy', async (t) => {
+test('xcatd is reported as busy if the search for the cause of its delay times out', async (t) => {
   const { world, run } = await node(t);
   world.why = () => new Promise(() => {});
   t.match(await run('monitor', 6), { code: 190, reason: /^\[xcatd-busy\]/ });
 });
 
-test('a start names a lock, and is not tried again after a standstill', async (t) => {
+test('a start reports a database lock, and is not retried after a stall', async (t) => {
   const { mn1, world } = await node(t);
   const start = (more = {}) => mn1.run(agent, 'start', { services: 'xcatd', stall_timeout: '1s', ...more });
   t.match(await start(), { code: 1, reason: /^\[xcatd-hung\]/ });

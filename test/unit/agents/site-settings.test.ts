@@ -45,7 +45,7 @@ test('xcatd starts on the ports of the site table, and its clients are sent ther
   t.strictSame(await mn1.run(agent, 'monitor', {}, 10), success);
 });
 
-test('a setting that changes is saved for the next node, once', async (t) => {
+test('a changed site setting is saved once for the next active node', async (t) => {
   const settings: Record<string, string> = {};
   const mn1 = await node(t, settings);
   await mn1.run(agent, 'start');

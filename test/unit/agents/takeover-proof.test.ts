@@ -205,12 +205,12 @@ test('the data is not taken if the fencing of an absent owner fails', async (t) 
 });
 
 const undatable: Readonly<Record<string, Peer>> = {
-  'the storage cannot date the claim': { ...forgotten, failing: ['touch'] },
-  'neither the history nor the journal dates it': { ...forgotten, logged: [] },
+  'the storage gives no time for the claim': { ...forgotten, failing: ['touch'] },
+  'neither the history nor the journal gives its time': { ...forgotten, logged: [] },
 };
 
 for (const [what, peer] of Object.entries(undatable)) {
-  test(`a start's own fencing is proof if ${what}`, async (t) => {
+  test(`a fencing that the start has requested allows the takeover if ${what}`, async (t) => {
     t.match(await takeOver(t, peer), { code: 0, fencerCalls: /^--reboot mn2$/, owner: 'mn1' });
   });
 }
@@ -240,7 +240,7 @@ const signsOfLife: Readonly<Record<string, (attributes: Record<string, string>) 
 };
 
 for (const [what, live] of Object.entries(signsOfLife)) {
-  test(`an earlier start's fencing is no proof for a node that ${what} since`, async (t) => {
+  test(`the owner is fenced again if it ${what} since an earlier start fenced it`, async (t) => {
     const attributes = {};
     const start = await onReadOnlyStorage(t, { attributes });
     live(attributes);
@@ -248,7 +248,7 @@ for (const [what, live] of Object.entries(signsOfLife)) {
   });
 }
 
-test('a fencing that has failed is no proof for the next start', async (t) => {
+test('after a failed fencing, the next start fences the owner again', async (t) => {
   const start = await onReadOnlyStorage(t, { fencingFails: true });
   t.match(await start(), { reason: /fencing it has not succeeded/, fencerCalls: /^--reboot mn2,--reboot mn2$/ });
 });
@@ -272,15 +272,15 @@ test('a fencing request that cannot be written to the CIB is reported', async (t
   t.match(await takeOver(t, { failing: ['cibadmin'] }), { code: 1, reason: /--reboot mn2$/, owner: 'mn2' });
 });
 
-test('the start that finds proof withdraws the request, so that the node is not fenced again', async (t) => {
+test('a start that finds the owner fenced withdraws its request, so that the node is not fenced again', async (t) => {
   t.match(await takeOver(t, { online: [false], history: [{ secondsAgo: 2 }] }), { code: 0, withdrawn: true });
 });
 
-test('without fencing a silent owner is replaced, unless it says that its storage hangs', async (t) => {
-  await t.test('the owner reports nothing', async (t) => {
+test('without fencing, the data is taken from an owner without a heartbeat, unless it reports hung storage', async (t) => {
+  await t.test('the data is taken if the owner reports nothing', async (t) => {
     t.match(await takeOver(t, { hasFencing: false }), { code: 0, requested: false, owner: 'mn1' });
   });
-  await t.test('the owner reports hung storage', async (t) => {
+  await t.test('the data is not taken if the owner reports hung storage', async (t) => {
     const peer = { hasFencing: false, attributes: { 'xcatha-pending-writes': '1' } };
     t.match(await takeOver(t, peer), { code: 1, reason: /^\[owned\]/, requested: false, owner: 'mn2' });
   });
@@ -324,7 +324,7 @@ test('a stop releases the directory that was attached, whatever the parameter sa
 /** Returns a node's last flush report, after it has held the data from uptime 100 to 200 and `then` has run. */
 async function reportAfter(t: Test, then: (node: Machine) => unknown, beforeStop = () => {}): Promise<string> {
   let report = 'this-boot/0';
-  await t.test('the former owner holds the data and stops', async (t) => {
+  await t.test('the former owner starts and stops cleanly', async (t) => {
     const attrd_updater: Program = (args) => {
       if (args[1] === 'xcatha-flushed-shared') report = valueIn(args);
       return undefined;
@@ -363,7 +363,7 @@ test('a stale owner record causes no fencing of a node that found another stale 
   t.match(await takeOverStale(t, await reportAfter(t, () => flushPendingWrites('/shared', 'mn1'), putBack)), unfenced);
 });
 
-test('a clean stop proves nothing once the node has claimed the data again', async (t) => {
+test('an earlier clean stop does not prevent fencing once the node has claimed the data again', async (t) => {
   const report = await reportAfter(t, async (node) => {
     await node.run(agent, 'start', parameters);
     rmSync(record);
@@ -373,7 +373,7 @@ test('a clean stop proves nothing once the node has claimed the data again', asy
   t.match(await takeOverStale(t, report), { code: 1, requested: true, owner: 'mn2' });
 });
 
-test('a node that cannot withdraw its report does not claim the data', async (t) => {
+test('a node that cannot reset its flush attribute does not claim the data', async (t) => {
   await reportAfter(t, async (node) => {
     node.refuse('attrd_updater --name xcatha-flushed-shared --update=this-boot/0 --private');
     const { code } = await node.run(agent, 'start', parameters);

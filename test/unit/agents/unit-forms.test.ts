@@ -96,7 +96,7 @@ for (const [form, files, commands] of [
     inBackground,
   ],
 ] as const) {
-  test(`conserver under ${form}`, async (t) => {
+  test(`conserver runs as root with the expected command under ${form}`, async (t) => {
     const { lines } = await boot(t, conserver, files);
     t.strictSame(keyed(lines, 'ExecStart'), commands);
     t.strictSame(keyed(lines, 'User'), ['User=root']);

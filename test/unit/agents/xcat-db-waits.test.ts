@@ -40,7 +40,7 @@ async function node(t: Test, found = `${optionFile}:2:max_conections=5\n`) {
   return { mn1, server, monitorAt, pid };
 }
 
-test('a server without an answer is degraded until stall_timeout, and an answer begins that anew', async (t) => {
+test('a server that does not answer is degraded until stall_timeout, and an answer resets that timer', async (t) => {
   const { server, monitorAt } = await node(t);
   server.answer = () => noAnswer;
   await monitorAt(0);
@@ -57,7 +57,7 @@ test('a server without an answer is degraded until stall_timeout, and an answer 
   t.match(await monitorAt(430), { code: 1, reason: /^\[db-silent\].*no progress for 130 s/ });
 });
 
-test('work of the server, or its wait for a processor, is progress; an idle wake-up is not', async (t) => {
+test('a server that writes or waits for a CPU counts as making progress, but an idle wake-up does not', async (t) => {
   const { server, monitorAt, pid } = await node(t);
   server.answer = () => noAnswer;
   const wrote = (bytes: number) => writeFileSync(`/proc/${pid}/io`, `wchar: ${bytes}\n`);
@@ -134,7 +134,7 @@ test('a start waits until a lock on an SQLite table has ended', async (t) => {
 
 const unknownVariable = "2026-01-01  4:14:36 0 [ERROR] mariadbd: unknown variable 'max_conections=5'\n";
 
-test('a mistake in a shared option file fails no monitor, and a start with code 6', async (t) => {
+test('an error in a shared option file only degrades the monitor, and fails a start with code 6', async (t) => {
   const { mn1, server, monitorAt } = await node(t);
   server.complaint = unknownVariable;
   const named = `[db-config] ${optionFile}:2: unknown variable 'max_conections=5'; MariaDB`;
@@ -153,14 +153,14 @@ test('a mistake in a shared option file fails no monitor, and a start with code 
 });
 
 for (const [title, found, complaint] of [
-  ["an option file of this host's own", '', unknownVariable],
+  ['a host-local option file', '', unknownVariable],
   [
     'a plugin that this host lacks',
     undefined,
     `[ERROR] mariadbd: Can't open shared library 'x.so'\n${unknownVariable}`,
   ],
 ] as const) {
-  test(`${title} fails over`, async (t) => {
+  test(`an error caused by ${title} fails the monitor and the start`, async (t) => {
     const { mn1, server } = await node(t, found);
     server.complaint = complaint;
     server.processes.length = 0;

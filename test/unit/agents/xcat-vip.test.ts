@@ -173,7 +173,7 @@ test("the site's networkd drop-ins apply in systemd's order, and a setting that 
     ],
   ];
   for (const [index, [more, keeps, value]] of cases.entries()) {
-    await t.test(`case ${index}`, async (t) => {
+    await t.test(`case ${index} gives KeepConfiguration=${value}`, async (t) => {
       machine(t, { files: { ...networkd, ...more } });
       t.has(networkdLink('eth0'), { keeps, setting: `KeepConfiguration=${value}` });
     });

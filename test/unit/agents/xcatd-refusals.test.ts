@@ -92,7 +92,7 @@ test('each certificate of the handshake is named if it is outside its dates, how
   }
 });
 
-test("a certificate is not blamed if it is unused, or valid by the passive node's clock", async (t) => {
+test("a certificate is not given as the cause if it is unused, or valid by the passive node's clock", async (t) => {
   const { world, run } = await node(t);
   const failure = { code: 1, reason: /^\[xcatd-certificates\]/ };
   world.lsxcatd = { code: 255 };
@@ -113,7 +113,7 @@ test('a damaged certificate hides neither an expired one nor a rule of the polic
   t.match(await run('monitor'), { code: 190, reason: /^\[certificate-expired\]/ });
 });
 
-test('an expired certificate does not excuse an xcatd that has lost a process', async (t) => {
+test('an xcatd that has lost a process fails the monitor, even with an expired certificate', async (t) => {
   const { mn1, run } = await node(t);
   writeFileSync(`/shared${serverFile}`, expired);
   mn1.systemd.kill(
@@ -122,7 +122,7 @@ test('an expired certificate does not excuse an xcatd that has lost a process', 
   t.match(await run('monitor'), { code: 1, reason: /^\[xcatd-child\]/ });
 });
 
-test('a policy rule for another host does not excuse a denial', async (t) => {
+test('a denied request fails the monitor if the denying policy rule is for another host', async (t) => {
   const { world, run } = await node(t);
   Object.assign(world, { lsxcatd: denial, rules: '0.5,*,login01,deny\n' });
   t.match(await run('monitor'), { code: 1, reason: /^\[xcatd-denies\]/ });
@@ -130,7 +130,7 @@ test('a policy rule for another host does not excuse a denial', async (t) => {
   t.match(await run('monitor'), { code: 190, reason: /^\[policy-denies\] rule 0\.5 / });
 });
 
-test("a new process with the listener's title is a start of xcatd, unless it is the listener's child", async (t) => {
+test("a new process with the listener's title means that xcatd is starting, unless it is the listener's child", async (t) => {
   const { mn1 } = await node(t);
   const [listener] = readFileSync('/sys/fs/cgroup/system.slice/xcatd.service/cgroup.procs', 'utf8').split('\n');
   mn1.systemd.begin(xcatdTitles[0], 77);

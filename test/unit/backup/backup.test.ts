@@ -42,7 +42,7 @@ test("every path of a data set is in one archive, except for the database server
   });
 });
 
-test('an archive leaves out only what its patterns name', async (t) => {
+test('an archive omits only the files that match its exclude patterns', async (t) => {
   const top = t.testdir({ from: { xcat: { 'a.sqlite': '', cfgloc: '', old: { 'a.sqlite': '' } } }, to: {} });
   const file = join(top, 'a:b.tar');
   await pack(file, { top: join(top, 'from'), paths: ['/xcat'], excluded: ['/xcat/*.sqlite'] }, never);

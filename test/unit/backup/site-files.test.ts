@@ -87,7 +87,7 @@ test('with --with-install, the files outside are saved too; a list that is too l
   t.match(warnings, [/gpu\.synclist is larger than the limit of 1 MiB/]);
 });
 
-test("a restore takes only media and images from the node's disk", async (t) => {
+test("a restore copies only installation media and images from the node's local disk", async (t) => {
   const site = livedInFiles(t);
   const { top, install, tftp } = site;
   const { siteFiles, target } = await backUp(t, site);

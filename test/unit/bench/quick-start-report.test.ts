@@ -13,7 +13,7 @@ function incidents(withoutKilledXcatd = 9): Incident[] {
   return [...round, ...round];
 }
 
-test('the time from the confirmed "off" until DNS answers is reported for a lost host, and is not judged', async (t) => {
+test('the time from confirmed fencing until DNS answers is reported for a lost host, and has no limit', async (t) => {
   const { text, passed } = quickStartReport(incidents());
   t.match(text, '| host crash | xcatha | 6.0 s (6.0 to 6.0) | 4.0 s (4.0 to 4.0) | 10.0 s');
   t.match(text, '| power loss | stock agents | 6.0 s (6.0 to 6.0) | 12.0 s (12.0 to 12.0) | 18.0 s');
@@ -26,7 +26,7 @@ test('a killed xcatd must answer again within twice the time of a planned move',
   t.match(quickStartReport(incidents(15)), { passed: false, text: '| 2.14 | ± 0.00 | ≤ 2 | **missed** |' });
 });
 
-test('the aim for a crash is printed, and a slow BMC has its own row', async (t) => {
+test('the target time for a host crash is printed, and a slow BMC has its own row', async (t) => {
   const { text, passed } = quickStartReport(incidents());
   t.match(text, 'Without DNS after a host crash: 10.0 s (10.0 to 10.0). The aim is 7 s.');
   t.match(text, '| host crash, slow BMC | xcatha | 6.0 s');

@@ -18,7 +18,7 @@ function section(text: string, title: string): string {
   return text.split('### ').find((part) => part.startsWith(title)) ?? '';
 }
 
-test('a miss within the spread is printed and passes', async (t) => {
+test('a limit that is exceeded by less than the spread is reported, and the run passes', async (t) => {
   const { text, passed } = takeoverReport(
     run([1], () => [5, 7, 9]),
     [1],
@@ -30,7 +30,7 @@ test('a miss within the spread is printed and passes', async (t) => {
   t.ok(passed);
 });
 
-test('a missed aim is printed, and passes', async (t) => {
+test('a result that meets the limit but not the target is reported, and the run passes', async (t) => {
   const report = takeoverReport(
     run([1], () => [5, 5, 5]),
     [1],

@@ -29,7 +29,7 @@ test('a failed boot misses the limit; the most frequent cause comes first', asyn
   t.match(text, '| 6 of 6 |  | http: refused (4); tftp: no answer (2) | **missed** |');
 });
 
-test('a transfer that is cut off counts towards the limit, and in a power cut may stay within the spread', async (t) => {
+test('an aborted transfer counts as a failed boot, and an occasional one is tolerated only in a power cut', async (t) => {
   const cutOff = { failure: 'tftp: transfer cut off', waitedMs: 0 };
   const always = stormReport(storms({ boots: [cutOff] }), ['lab']);
   t.match(always, { passed: false, text: /power cut \| xcatha \| 2 of 2 .* \*\*missed\*\* \|/ });
@@ -77,7 +77,7 @@ test("a site's timings are reported beside the best case, with the steps that fa
   t.notMatch(text, 'planned move, until fenced');
 });
 
-test("only firmware may give up, and only with a site's timings", async (t) => {
+test("a boot failure is tolerated only in firmware or boot loader, and only with a site's timings", async (t) => {
   const passes = (failure: string) => stormReport(atSite('DHCP of the firmware: no offer', failure), ['site']).passed;
   t.ok(passes('DHCP of the boot loader: the offer was not confirmed'));
   t.ok(passes('http of the initrd: no answer'));
@@ -89,7 +89,7 @@ test("only firmware may give up, and only with a site's timings", async (t) => {
   t.match(stormReport(storms({ boots }), ['lab']).text, /power cut \| xcatha .* \*\*missed\*\* \|/);
 });
 
-test('a report may hang only on a connection that was opened just before the active node was lost', async (t) => {
+test('a hung status report is tolerated only if its connection was opened just before the active node was lost', async (t) => {
   const lostAt = 100_000;
   const hung = (connectedAt: number) => {
     const boot = { mac: '', servers: [], waitedMs: 0, failure: 'report: the connection hangs', connectedAt };

@@ -15,7 +15,7 @@ test('the named nodes must be those whose boot failed', async (t) => {
   t.same(namingCells([]), ['', '**not measured**']);
 });
 
-test('a report that was lost with the host excuses a name, but not in a planned move', async (t) => {
+test('a booted node may be listed as stuck if its status report was lost with the host, but not in a planned move', async (t) => {
   t.same(cells(['n1', 'n2'], lostAt), ['2', 'ok; last report lost with the host: n2']);
   t.same(cells(['n1', 'n2'], undefined), ['2', '**named although booted: n2**']);
 });

@@ -59,7 +59,7 @@ test('a violation of each invariant is reported with its details', async (t) => 
   );
 });
 
-test('late service breaks no invariant', async (t) => {
+test('a slow recovery violates no invariant', async (t) => {
   const late = { ...cleanRecovery, observations: samples(`+${'-'.repeat(199)}++`) };
   t.equal(secondsToService(late), 100);
   t.same(violations(late), []);

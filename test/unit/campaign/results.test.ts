@@ -53,7 +53,7 @@ test('the report has median and worst, for all faults and for each kind', async 
   t.notMatch(text, /###|not completed|NaN/);
 });
 
-test('late service is listed apart from broken invariants', async (t) => {
+test('slow recoveries are listed separately from violated invariants', async (t) => {
   const [tables, broken, slow] = report(run, [held, late, down]).split('### ');
   t.match(tables, '| lost write | 0 |\n| two owners | 0 |\n| manual repair | 1 |');
   t.match(tables, '| service after more than 90 s | 1 |');

@@ -61,7 +61,7 @@ test("for every check's sample fault, prose is wrapped, each command stands alon
   t.ok(commandCount > 100, `${commandCount} commands were seen`);
 });
 
-test('each part is printed with its own remedy, and a list with a line for each item', async (t) => {
+test('each part of a merged finding is printed with its own advice, and a list with one line per item', async (t) => {
   const files = warning(counted('files differ', ['/a differs', '/b differs']), { host: 'mn1', command: 'cp a b' });
   const merged = mergeFindings(files, warning('x is off', 'start it'), warning('y is off', 'start it'), files);
   t.equal(merged.evidence, '/a differs and /b differs; x is off; y is off');
@@ -87,7 +87,7 @@ test('wrapping breaks no path, and keeps an option with its program', async (t) 
   ]);
 });
 
-test('the readiness check refers to a check that reports the same, and repeats no other', async (t) => {
+test('the readiness check refers to another check that reports the same fault, instead of repeating it', async (t) => {
   const printedFor = async (node: string, id: string, changes = {}) => {
     const reasons = [{ ...warning('the verdict says so', 'repair it'), id }];
     const readiness = [{ node, state: 'not-ready', ageSeconds: 12, reasons, remarks: [] }];

@@ -17,7 +17,7 @@ async function withSkippedOn(reboot: string, meta = '') {
   return checked(await goodFacts({}, { cib })).find(({ id }) => id === 'fencing-levels');
 }
 
-test('a device that skips its "on" needs the meta attribute, unless the node is to stay off', async (t) => {
+test('a device with pcmk_on_action=metadata but without xcatha-power-on gets a warning, unless the node is to stay off', async (t) => {
   t.match(await withSkippedOn('reboot'), {
     state: 'warning',
     evidence: 'fence-mn1 has pcmk_on_action=metadata without xcatha-power-on=true, so a fenced node stays off',

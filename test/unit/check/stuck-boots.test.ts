@@ -80,7 +80,7 @@ test('the list is empty once the nodes have booted', async (t) => {
   t.strictSame(json, { toReset: [], toInspect: [], findings: [] });
 });
 
-test('a node that is installing is not in the command that resets', async (t) => {
+test('the advised rpower command omits a node that is installing', async (t) => {
   t.match((await shown([booting('io1', 'installing')])).check, { state: 'unknown', advice: /: nodestat io1$/ });
   const { check, json } = await shown([booting('io1', 'installing'), booting('cn1')]);
   t.match(check, {
@@ -110,7 +110,7 @@ test('if xCAT records no status, the check is skipped, and status says unknown',
   t.equal((await shown([], { nodestatus: 'y' })).check.state, 'ok');
 });
 
-test('after a day the nodes are still listed, but are no warning', async (t) => {
+test('after a day, stuck nodes are still listed but cause no warning', async (t) => {
   const rows = [booting('cn1'), booting('io1', 'installing')];
   t.equal((await shown(rows, { minutes: 23 * 60 })).check.state, 'warning');
   const { check, text } = await shown(rows, { minutes: 25 * 60 });

@@ -154,7 +154,7 @@ const otherFaults: readonly Fault[] = [
   { look: () => ({ certificates: { known: [] } }) },
 ];
 
-test('on a healthy pair no alias reports anything, and those of the other node are skipped', async (t) => {
+test("on a healthy pair no former check id reports a fault, and those for the other node's role are skipped", async (t) => {
   const active = rowsOf(await goodFacts());
   const passive = rowsOf(await passiveFacts());
   t.same(aliasesIn([...active, ...passive], 'unknown', 'warning', 'problem'), {});
@@ -166,7 +166,7 @@ test('on a healthy pair no alias reports anything, and those of the other node a
   t.match(aliasesIn(passive, 'ok', 'skipped'), { 'vip-absent': 'ok', 'site-master': 'skipped' });
 });
 
-test('an alias reports the faults of its own subject, and so does one of its successors', async (t) => {
+test('a former check id reports its own faults, and so does one of the checks that replace it', async (t) => {
   for (const [fault, expected] of faults) {
     const rows = await rowsWith(fault);
     t.same(aliasesIn(rows, 'unknown', 'warning', 'problem'), expected, Object.keys(expected).join());
@@ -183,7 +183,7 @@ test('every alias is covered by a test fault', async (t) => {
   t.same([...covered].sort(), Object.keys(aliasesIn(rowsOf(await goodFacts()), ...states)).sort());
 });
 
-test('an alias does not report the other faults of its successor', async (t) => {
+test('a former check id does not report the other faults of the check that replaces it', async (t) => {
   for (const fault of otherFaults) {
     const rows = await rowsWith(fault);
     const reporting = rows.filter(({ state }) => state === 'warning' || state === 'problem');

@@ -76,7 +76,7 @@ for (const words of ['yes', 'json']) {
   });
 }
 
-test('a plan is refused if the terminal hangs up before the question', async (t) => {
+test('a plan is refused if the terminal hangs up before the confirmation prompt', async (t) => {
   const command = start(t, onTerminal('slow-plan'));
   await command.waitFor('planning');
   command.child.kill('SIGKILL');
@@ -113,7 +113,7 @@ function watch(command: ReturnType<typeof start>) {
   };
 }
 
-test('on a terminal, a silent command names what it waits for, and leaves nothing of that', async (t) => {
+test('on a terminal, a command without output shows a waiting line, and erases it afterwards', async (t) => {
   const terminal = watch(start(t, onTerminal('yes')));
   await terminal.shows(/\d s .*: waiting for sh -c /);
   t.match(
@@ -130,7 +130,7 @@ test('with --json the waiting line goes to the terminal, and not into the redire
   t.match(JSON.parse(readFileSync(join(t.testdirName, 'result'), 'utf8')), { error: null });
 });
 
-test('the waiting line is erased before a question, and does not overwrite it', async (t) => {
+test('the waiting line is erased before a prompt, and does not overwrite it', async (t) => {
   const command = start(t, onTerminal('slow-plan'));
   const terminal = watch(command);
   await terminal.shows(/\d s working/);
@@ -153,7 +153,7 @@ for (const [what, line] of Object.entries({ pipe: 'driven flood | cat', terminal
   });
 }
 
-test('a command that only waits for its reader can be killed', async (t) => {
+test('a finished command that is blocked on its output pipe ends on SIGTERM', async (t) => {
   const command = start(t, 'exec driven flood');
   command.release();
   await command.waitFor(undisturbed);
@@ -185,10 +185,20 @@ test('a result that cannot be written is a failure', async (t) => {
 });
 
 for (const [title, line, code, stderr] of [
-  ['a shell that is left behind is told to cd again', 'driven; exit', 0, /of\s+sh\s+\(\d+\),\s.*cd\s+there\s+again/s],
+  [
+    'a shell whose working directory is replaced gets the advice to cd again',
+    'driven; exit',
+    0,
+    /of\s+sh\s+\(\d+\),\s.*cd\s+there\s+again/s,
+  ],
   ['a shell that Pacemaker may end is warned', 'driven ended; exit', 0, /of sh \(\d+\), which Pacemaker may end/],
   ['a shell that would make the unmount fail is refused', 'driven obstacle; exit', 2, /of sh \(\d+\), .*cd \/ there/],
-  ['a parent that would pass its termination on is refused', 'exec timeout 600 driven ended', 2, /of timeout \(/],
+  [
+    'a run is refused if ending its parent process would end it too',
+    'exec timeout 600 driven ended',
+    2,
+    /of timeout \(/,
+  ],
   [
     'output to a file on the disk to release is refused',
     'exec driven ended >nohup.out',

@@ -34,7 +34,7 @@ test('invalid arguments give exit code 2 and a one-line error', async (t) => {
   for (const [args, line] of cases) t.same(runFailover(...args), { status: 2, stdout: '', stderr: line });
 });
 
-test("help shows the flags of xCAT's own design, examples and exit codes", async (t) => {
+test("--help shows the flags of xCAT's xcatha.py, examples and exit codes", async (t) => {
   const { status, stdout } = runFailover('--help');
   t.equal(status, 0);
   for (const word of ['-a,', '-d,', '-p,', '-i,', '-v,', '-m,', '-t,', '--dry-run', 'Examples:', 'Exit codes:']) {

@@ -44,7 +44,7 @@ test('colours never reach the log', async (t) => {
   t.same(log, [' 6/12 data [Passed]']);
 });
 
-test('a step that runs alone has no number, so that the count does not restart after it', async (t) => {
+test('a single step is shown without a step number', async (t) => {
   const log: string[] = [];
   const reporter = new ProgressReporter(fakeTerminal(), (line) => log.push(line));
   reporter.begin(1, 1, 'DRBD replicates /dev/sdb');

@@ -109,13 +109,13 @@ test('the help begins with the options that the set-up requires, and only genera
   t.same(groups.at(-1), ['--version', '--dry-run', '--yes', '--json', '--config', '--help']);
 });
 
-test('the help of restore calls no option needed, and omits the one that it ignores', async (t) => {
+test('restore --help marks no option as required, and omits --change-address', async (t) => {
   const { stdout } = runSetup('restore', '--help');
   t.match(stdout, /^Taken from the backup or the cluster, unless given:\n {2}-p,/m);
   t.notMatch(stdout, /pair needs|--change-address/);
 });
 
-test("help shows every option of xCAT's own design and examples", async (t) => {
+test("--help shows every option of xCAT's xcatha.py, and examples", async (t) => {
   const { status, stdout } = runSetup('--help');
   t.equal(status, 0);
   for (const word of ['-p,', '-i,', '-v,', '-n,', '-m,', '-t,', '--dry-run', '--no-fencing', 'generate', 'Examples:']) {

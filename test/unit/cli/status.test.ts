@@ -237,7 +237,7 @@ test('the constraint of a move in progress is not reported as left over', async 
   ]);
 });
 
-test('a ban is not called a move, whether it expires or not, and whatever the group is doing', async (t) => {
+test('a ban is not reported as a move, with or without a lifetime, and in any state of the group', async (t) => {
   const ban = (inside: string) => (text: string) =>
     text.replace(
       '</constraints>',
@@ -260,7 +260,7 @@ test('an interrupted removal is reported with the command that resumes it', asyn
   t.same(notesOf(await report({ removing: { known: true }, atWork: 42 })), [], 'no note while the removal is running');
 });
 
-test('the command that ends a lock stands alone on its line', async (t) => {
+test('status prints the command that releases a database lock on its own line', async (t) => {
   const textOf = async (reason: string) =>
     describeStatus(
       { ...(await report()), degraded: [`xcat-db on mn1: [db-locked] psql holds a lock; ${reason}`] },
@@ -413,7 +413,7 @@ test('on a host that boots alone, status explains how to proceed and warns that 
   t.match(describeStatus(await report({ corosync }, alone), plain, now), /\n +corosync-quorumtool -e 1\n/);
 });
 
-test('the notice of a kept edit is shown, and its service runs', async (t) => {
+test('status shows the notice of a reverted edit, and lists its service as running', async (t) => {
   const known = [{ name: 'dhcpd', units: ['dhcpd'], problem: undefined, notice: 'the edit is kept in /x' }];
   t.match(
     describeStatus(await report({ services: { known } }), plain, now),

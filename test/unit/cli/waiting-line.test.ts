@@ -46,7 +46,7 @@ test('nothing is written to a pipe or a file', async (t) => {
   t.equal(after(0), '');
 });
 
-test('the line stays away from a question until it is answered', async (t) => {
+test('the waiting line is not shown until a prompt is answered', async (t) => {
   const after = onTerminal(t);
   waitingLine.beforeOutput('Run it? [y/N] ');
   t.equal(after(60_000), '');
@@ -54,7 +54,7 @@ test('the line stays away from a question until it is answered', async (t) => {
   t.match(after(1000), 'working');
 });
 
-test('facts and the steps of a plan name themselves, and a failed wait is forgotten', async (t) => {
+test('the waiting line names the pending fact or plan step, and drops a wait that has failed', async (t) => {
   const after = onTerminal(t);
   const slow = () => waitingFor('crm_mon', () => Promise.resolve().then(() => after(1000)));
   t.match((await answersTo({ cluster: slow })).cluster, 'waiting for fact cluster; crm_mon ...');
@@ -64,7 +64,7 @@ test('facts and the steps of a plan name themselves, and a failed wait is forgot
   t.match(after(1000), /s working \.\.\.$/);
 });
 
-test('a step shows its progress on one line within the width, and gives up its title first', async (t) => {
+test("a step's progress fits on one terminal line, and its title is truncated first", async (t) => {
   const after = onTerminal(t);
   const reporter = new ProgressReporter({ write: () => {}, interactive: true, colour: false, columns: 60 }, () => {});
   reporter.begin(6, 12, 'the data is on the shared directory');

@@ -30,7 +30,7 @@ test('an action that needs several pcs commands lists them all', async (t) => {
   t.equal(remedyText(levels, 'pcs'), 'pcs stonith level add 1 mn1 a b and pcs stonith level add 2 mn1 c');
 });
 
-test('a command line stands alone on its line, also in a refusal, even if it is the only one', async (t) => {
+test('a command in advice is printed on its own line, also in a refusal and if it is the only one', async (t) => {
   const advice = remedy`copy it: ${{ command: 'cp a b' }}; then compare`;
   t.strictSame(remedyLines(advice), ['copy it:', '  cp a b', 'then compare']);
   t.strictSame(
@@ -43,7 +43,7 @@ test('a command line stands alone on its line, also in a refusal, even if it is 
   );
 });
 
-test('a command for one node fails on another, and without an answer of the cluster, and says so', async (t) => {
+test('a command for one node refuses with a message on another node, or if the cluster does not answer', async (t) => {
   const pasted = (answer: string) => {
     const script = `crm_node() { ${answer}; }\n${onlyOnNode('mn2', 'echo done').command}`;
     const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
@@ -54,7 +54,7 @@ test('a command for one node fails on another, and without an answer of the clus
     t.strictSame(pasted(answer), [1, 'not done: this is for mn2\n'], answer);
 });
 
-test('a single action has a line of its own too', async (t) => {
+test('advice with a single action prints the command on its own line', async (t) => {
   t.strictSame(remedyLines(remedy`fix it, then ${{ cleanup: 'a' }}`, 'pcs'), [
     'fix it, then:',
     '  pcs resource cleanup a',

@@ -7,7 +7,7 @@ import { sourceTree } from '../support';
 
 const lib = '../../../lib';
 
-test("a run whose parts use all their time ends before its unit's timeout", async (t) => {
+test("a run in which every part reaches its deadline still ends before its unit's timeout", async (t) => {
   const clock = fakeClock(t);
   const exhaust = (deadline: Deadline) => deadline.sleep(Number.POSITIVE_INFINITY);
   let forComparison = 0;

@@ -46,7 +46,7 @@ async function runTimer(): Promise<string[]> {
 
 const idle = { configured: [], exported: [], runs: false, isEnabled: false };
 
-test("what xCAT's upgrade has exported on a passive node is withdrawn, and its NFS server stopped and disabled", async (t) => {
+test("NFS exports that xCAT's upgrade has added on a passive node are removed, and the server is stopped and disabled", async (t) => {
   const node = upgradedNode(t, withdrawn + ofUpgrade);
   t.match(await runTimer(), [/passive: \/install \*\(rw\)$/, /passive: \/tftpboot/, /^nfs-server: stopped/]);
   t.strictSame(node.state(), idle);
@@ -58,7 +58,7 @@ for (const [what, lines] of Object.entries({
   'a node that exported nothing before': ofUpgrade,
   'a server that the upgrade enabled after its lines were withdrawn': withdrawn,
 })) {
-  test(`the same holds for ${what}`, async (t) => {
+  test(`nothing stays exported and the NFS server is disabled for ${what}`, async (t) => {
     const node = upgradedNode(t, lines);
     await runTimer();
     t.strictSame(node.state(), idle);

@@ -89,7 +89,7 @@ test('a ban of another member is cleared too when the group needs that node', as
   t.same(await cleared(hung, 20), ['xcat-vip on mn1 by mn1', 'xcat-shareddata on mn2 by mn2']);
 });
 
-test('while DNS and DHCP run, retries are in place with growing pauses, and the second one clears both nodes', async (t) => {
+test("while DNS and DHCP run, retries are in place at growing intervals, and the second clears both nodes' fail counts", async (t) => {
   const after = (count: number, later: number) => cleared(servicesFail, later, { count, at: failedAt - 20 });
   const inPlace = ['xcat-services on mn2 by mn2'];
   t.same(await cleared(servicesFail, 20), inPlace);

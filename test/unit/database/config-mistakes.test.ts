@@ -25,7 +25,7 @@ test('the line of a rejected setting is looked up in the shared file', async (t)
   t.equal(await mistake(), `${file}:2: invalid value for parameter "work_mem": "4 XB"`);
 });
 
-test('a search that the storage does not answer is reported as a wait for the storage', async (t) => {
+test('a search for a configuration error on hung storage fails with storage-waits', async (t) => {
   const { file, mistake } = fixture(t);
   // A FIFO stands in for storage that hangs.
   execFileSync('mkfifo', [file]);
@@ -35,7 +35,7 @@ test('a search that the storage does not answer is reported as a wait for the st
   await t.rejects(mistake(), { id: 'storage-waits' });
 });
 
-test('no search is started while an earlier request waits for the storage', async (t) => {
+test('no search for a configuration error is started while an earlier storage request hangs', async (t) => {
   const { file, mistake } = fixture(t);
   writeFileSync(file, "work_mem = '4 XB'\n");
   // This process plays a child that has survived SIGKILL.

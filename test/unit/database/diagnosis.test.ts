@@ -46,7 +46,7 @@ function rule(
 const has = ({ problem }: DatabaseFacts, ...ids: string[]) => ids.includes(problem?.id);
 
 rule(
-  'healthy needs an answer: no problem gives 0',
+  'a server with any problem never gives 0',
   ({ problem }) => problem,
   ({ code, id, message }) => code !== 0 && id && message,
 );
@@ -58,7 +58,7 @@ rule(
 );
 
 rule(
-  'slow is not dead: without evidence or a long standstill no monitor fails',
+  'a monitor does not fail without a definite error or a stall beyond stall_timeout',
   (facts) => !has(facts, ...evidence) && !facts.standstill?.isTooLong,
   ({ code }) => code !== 1,
 );
@@ -70,44 +70,44 @@ rule(
 );
 
 rule(
-  'a statement timeout or a refusal is an answer, however long it lasts',
+  'a statement timeout or a refused login only degrades the monitor, however long it lasts',
   (facts) => has(facts, ...answers) && !facts.isRestarting,
   ({ code }) => code === 190,
 );
 
 rule(
-  'a lock has no limit, and its holder is named',
+  'a lock degrades the monitor without a time limit, and its holder is named',
   (facts) => has(facts, 'db-waits', 'db-busy') && facts.lock,
   ({ code, id, message }, { lock }) => code === 190 && id === 'db-locked' && message === lock,
 );
 
 rule(
-  'a standstill ends: neither a restart nor a mistake excuses it',
+  'a stall beyond stall_timeout fails the monitor, even during a restart or with a configuration error',
   (facts) =>
     facts.problem && (has(facts, ...unanswered) || facts.isRestarting) && facts.standstill?.isTooLong && !facts.lock,
   ({ code, id }) => code === 1 && id === 'db-silent',
 );
 
 rule(
-  'evidence fails at once, unless a mistake explains a server that is down',
+  'a definite error fails at once, unless a configuration error explains why the server is down',
   (facts) => has(facts, ...evidence) && !facts.isRestarting && !(facts.mistake && has(facts, 'db-down')),
   ({ code, start, id }, { problem }) => code === 1 && start === 'fails' && id === problem.id,
 );
 
 rule(
-  'a mistake moves nothing, comes first in the reason, and prevents a planned move',
+  'a configuration error only degrades, comes first in the exit reason, and prevents a planned move',
   (facts) => facts.mistake && !facts.isRestarting && (!facts.problem || has(facts, 'db-down')),
   ({ code, id, message }, { mistake }) =>
     code === 190 && message.startsWith(mistake) && exitReasons[id].code === 6 && exitReasons[id].preventsStart,
 );
 
 rule(
-  'a monitor that fails gives no exit reason that only degrades',
+  'a failed monitor never gives an exit reason that is reserved for degraded results',
   (facts) => resultOf(facts).code === 1,
   ({ id }) => !exitReasons[id].onlyDegrades,
 );
 
-test('every row is reached, and gives exactly the exit reasons that it names', async (t) => {
+test('every row of the decision table is reachable, and gives exactly its listed exit reasons', async (t) => {
   const diagnoses = fc.sample(anyFacts, { seed, numRuns: 5000 }).flatMap((facts) => decide(facts) ?? []);
   for (const row of databaseTable) {
     const given = [...new Set(diagnoses.filter((diagnosis) => diagnosis.row === row).map(({ id }) => id))];
@@ -115,7 +115,7 @@ test('every row is reached, and gives exactly the exit reasons that it names', a
   }
 });
 
-test('docs/design.md shows the same table', async (t) => {
+test('docs/design.md shows the same decision table as the code', async (t) => {
   const page = readFileSync(join(sourceTree, 'docs/design.md'), 'utf8');
   const shown = page.split('\n').filter((line) => /^\| .* \| \d+, and a start (waits|fails) \| .* \|$/.test(line));
   const rows = databaseTable.map(({ when, monitor, start, ids }) => {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { outputFileSync } from 'fs-extra';
 import { test } from 'tap';
 
-test("the printed command ends a table's lock holder, but not once it has released the lock", async (t) => {
+test('the printed command ends the process that locks a table, but not once it has released the lock', async (t) => {
   const table = `${t.testdir({})}/nodelist.sqlite`;
   outputFileSync(table, '');
   const { lockHolder } = t.mockRequire('../../../lib/database/sqlite/locks', {

@@ -86,7 +86,7 @@ test("a move that the cluster's state prevents is refused before anything change
   t.equal(await failureOf(() => targets(cutOff, 'deactivate')), 'no-quorum');
 });
 
-test('a move that the scheduler would not complete is refused; with force only if it would start nothing', async (t) => {
+test('a move that the scheduler would not complete is refused, and a forced one only if nothing would start', async (t) => {
   const [here, there] = [await situation(), await situation({ node: 'mn2' })];
   const missing = ['xcat-network'];
   t.match(await failureFrom(() => targets(here, 'deactivate', { missing }, true)), {

@@ -14,20 +14,20 @@ function withAnswers(t, ...answers: unknown[]) {
   });
 }
 
-test('requests are named in one printable line', async (t) => {
+test('running xCAT requests are listed in one printable line', async (t) => {
   t.match(
     requestsText({ count: 7, oldest: [request('xdsh to a\nb'), request('rpower')] }),
     /^7 xCAT requests: xdsh to a\?b \(running for \d+ s\), rpower \(running for \d+ s\), and 5 more$/,
   );
 });
 
-test('there is a warning only for known requests of a node that will be stopped', async (t) => {
+test('a move warns of running requests only if they are known and their node will be stopped', async (t) => {
   t.match(await withAnswers(t, one).requestsWarning(plan), /^mn1 is running 1 xCAT request: updatenode to cn1/);
   t.equal(await withAnswers(t, one).requestsWarning({}), undefined);
   for (const answer of [noRequests, undefined]) t.equal(await withAnswers(t, answer).requestsWarning(plan), undefined);
 });
 
-test('there is a warning for the processes that the node to be stopped has published', async (t) => {
+test('a move warns of the processes that it may end on the node to be stopped', async (t) => {
   const published = new Map([
     ['mn1', ['sleep (700)']],
     ['mn2', []],

@@ -23,7 +23,7 @@ test('export paths are parsed with comments, quotes, octal escapes and continuat
   t.strictSame(parseExports(''), []);
 });
 
-test('each client has the default options of its line and its own', async (t) => {
+test("each client of an export gets the line's default options and its own", async (t) => {
   t.strictSame(parseExports('/a one(ro) -sync,fsid=1 two(rw) three # four(ro)\n/b\n/c (ro)'), [
     { path: '/a', client: 'one', options: ['ro'] },
     { path: '/a', client: 'two', options: ['sync', 'fsid=1', 'rw'] },

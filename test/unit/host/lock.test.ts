@@ -34,7 +34,7 @@ test('a release does not throw if the lock file cannot be removed', async (t) =>
 });
 
 for (const failing of [1, 2]) {
-  test(`a process does not wait for itself after removal ${failing} has failed`, async (t) => {
+  test(`a process can take its lock again after file removal number ${failing} has failed`, async (t) => {
     const path = join(t.testdir(), 'lock');
     let removals = 0;
     const remove = (file, options) => {

@@ -40,7 +40,7 @@ test('a scratch file is unlinked, and a leftover of the same name does not inter
   closeSync(file);
 });
 
-test('forget also removes the temporary files of killed actions', async (t) => {
+test('forget() also removes the temporary files of killed actions', async (t) => {
   const dead = spawn('true');
   await once(dead, 'exit');
   const left = { [`.thing.${dead.pid}`]: '{"one":', [`.scratch.${dead.pid}`]: '' };

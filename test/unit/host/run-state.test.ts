@@ -16,7 +16,7 @@ function fixture(t: Test): string {
   return join(process.env.HA_RSCTMP, 'xcatha');
 }
 
-test('the next forget removes the temporary files of killed actions', async (t) => {
+test('forget() removes the temporary files of killed actions, and keeps those of running ones', async (t) => {
   const directory = fixture(t);
   const left = [`.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${unusedPid}`, `.value.${unusedPid}`];
   const own = `.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${process.pid}`;

@@ -30,7 +30,7 @@ test('up defaults to a two-node cluster with fencing', async (t) => {
   t.equal(exitCode, 7, 'the exit code is that of the command');
 });
 
-test('up takes names, trees and switches', async (t) => {
+test('up accepts lab and node names, source trees, --no-cluster and --no-fencing', async (t) => {
   const names = ['--lab', 'three', 'up', '--nodes', 'a,b,c'];
   const { calls } = await parse(...names, '--xcat', '/x', '--xcatha', '/y', '--no-cluster', '--no-fencing');
   const plan = {

@@ -21,7 +21,7 @@ test('each part of a profile changes the image', async (t) => {
   t.equal(hashes.size, variants.length + 1);
 });
 
-test("a profile's rearrangement, including its copied files, changes the image hash", async (t) => {
+test('the files that a profile removes or copies change the image hash', async (t) => {
   const { rearrangement } = profiles.rhel9;
   const variants = [
     profiles.rhel9,

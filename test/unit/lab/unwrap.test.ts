@@ -5,7 +5,7 @@ import { unwrap } from '../../lab/unwrap';
 
 const long = 'the quick brown fox jumps over the lazy dog, '.repeat(6).concat('with --force');
 
-test('a wrapped message becomes the line that JSON has', async (t) => {
+test('unwrapping a message gives the same line as the JSON output', async (t) => {
   for (const label of ['xcatha-setup: ', 'xcatha-failover: warning: ', '  12.5 s warning: ']) {
     for (const message of [long, warning(long, long), warning('short', ['first', 'second'])])
       t.equal(unwrap(render(message, { label }).join('\n')), `${label}${findingText(message)}`);

@@ -322,7 +322,7 @@ test('a stop that has used up its time keeps its own reason, and is not tried ag
   t.equal(tries, 1);
 });
 
-test('logger is started for a reason only while there is time to report it', async (t) => {
+test('an exit reason is sent to logger only before the reporting deadline', async (t) => {
   const { spawn } = childProcess;
   const loggers = t.capture(childProcess, 'spawn', () => spawn('true'));
   syncBuiltinESMExports();

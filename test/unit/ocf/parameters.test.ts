@@ -30,7 +30,7 @@ function environment(values: Record<string, string>): Record<string, string> {
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [`OCF_RESKEY_${name}`, value]));
 }
 
-test('values have the types of the table, and defaults where nothing is set', async (t) => {
+test('values are converted to their declared types, and unset ones get their defaults', async (t) => {
   t.strictSame(parseParameters(table, { name: 'n' }), {
     name: 'n',
     kind: 'tall',

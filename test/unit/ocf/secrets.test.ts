@@ -4,7 +4,7 @@ import { maskKeys } from '../../../lib/ocf/secrets';
 
 const key = 'cVh3N0xtMlJ0OVp6QjRuS2Q4VnBZczFIZzZKZjNXYUU=';
 
-test('a key is masked, whatever stands around it', async (t) => {
+test('a secret key is masked in any surrounding text', async (t) => {
   const keys = [
     key,
     key.slice(0, -1),
@@ -22,18 +22,18 @@ test('a key is masked, whatever stands around it', async (t) => {
       t.equal(maskKeys(form.replace('%', one)), form.replace('%', '***'), JSON.stringify(form.replace('%', one)));
 });
 
-test('a key is masked directly after a path or the word id', async (t) => {
+test('a secret key is masked directly after a path or a label such as id', async (t) => {
   for (const before of ['/etc/bind/', '/etc/bind/named.conf', '/etc/bind/x-', 'id "', 'uuid=', 'serial: ', 'digest '])
     for (const one of [key, key.slice(0, 30), 'q7/Zx+Lm2Rt9//zB4nKd8w==', 'q7_Zx-Lm2Rt9aQzB4nKd8w=='])
       t.match(maskKeys(`${before}${one}'`), /^(\/etc\/bind\/[a-z.-]*(q7\/|q7_)?|[a-z]+[ :="]+)\*\*\*'$/, before + one);
 });
 
-test('a key that a name is joined to is masked whole', async (t) => {
+test('a secret key with a name as its prefix is masked completely', async (t) => {
   for (const name of ['key-', 'xcat_key_'])
     t.match(maskKeys(`${name}q7ZxLm2Rt9zB4nKd8wQp/aGoodEnoughWord==`), /^[a-z_-]*\*\*\*$/, name);
 });
 
-test('a short part of a key is masked if a parser rejects it, or if it follows the rest', async (t) => {
+test("a short fragment of a key is masked in a parser's error, or if it follows the rest of the key", async (t) => {
   const at = '/etc/kea/kea-dhcp-ddns.conf:2.10-56 (near 6):';
   t.equal(maskKeys(`${at} Invalid control in "cVh3N`), `${at} Invalid control in "***`);
   t.equal(maskKeys(`${key.slice(0, 30)} ${key.slice(30, 38)}`), '*** ***');

@@ -30,7 +30,7 @@ test("a program's error and a quoted value keep only whole words", async (t) => 
   }
 });
 
-test('Pacemaker gets an exit reason that it need not cut, and any other caller gets all of it', async (t) => {
+test("an exit reason is shortened to Pacemaker's limit, and is complete for any other caller", async (t) => {
   const directory = t.testdir({});
   symlinkSync(join(sourceTree, 'build/js/xcatha.js'), join(directory, 'xcat-vip'));
   const reasonFor = (caller: string) => {

@@ -36,7 +36,7 @@ test('two_node counts only in its section, and the last value wins', async (t) =
   for (const [text, keeps] of cases) t.equal(keepsQuorumAlone(`${nodelist}${text}\n`), keeps, JSON.stringify(text));
 });
 
-test('a quorum device needs a model', async (t) => {
+test('a quorum device counts only if corosync.conf sets its model', async (t) => {
   t.equal(hasQuorumDevice('quorum {\r\n  device {\r\n    model: net\r\n  }\r\n}\r\n'), true);
   t.equal(hasQuorumDevice('quorum {\n  device {\n#    model: net\n  }\n}\n'), false);
 });

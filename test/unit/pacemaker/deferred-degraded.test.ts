@@ -60,7 +60,7 @@ test('a monitor withdraws its own reason, a stop withdraws all, and a failed wit
   t.equal(cluster.attributes.size, 0);
 });
 
-test('no program is started once the time for reporting is up, and the next monitor catches up', async (t) => {
+test('no program is started after the reporting deadline, and the next monitor updates the attribute', async (t) => {
   const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
   t.equal(await deferDegraded(monitor, 'reason', Deadline.in(0)), false);
   t.strictSame(cluster.ran, []);
@@ -72,7 +72,7 @@ test('no program is started once the time for reporting is up, and the next moni
   t.equal(cluster.attributes.size, 0);
 });
 
-test('a reason is not published if asking the CIB has used up the time', async (t) => {
+test('a reason is not published if the deadline passes during the CIB query', async (t) => {
   const { cluster, deferDegraded } = simulated(t);
   const untilAsked = Object.assign(Deadline.in(600_000), { passed: () => cluster.ran.length > 0 });
   t.equal(await deferDegraded(monitor, 'reason', untilAsked), false);

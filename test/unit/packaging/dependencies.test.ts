@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { databaseTool, requiredTools, usefulTools } from '../../../lib/inspection/facts/tools';
 import { dependencies } from '../../../packaging/packages/common';
 
-test('the packages bring every program that check asks for, except the clients of database servers', async (t) => {
+test('the packages depend on every program that check requires, except the clients of database servers', async (t) => {
   const essential = ['tar'];
   const deb = [...dependencies('bun', 'deb').join(' ').split(' '), ...essential];
   const rpm = dependencies('bun', 'rpm').join(' ').split(/[ ()]/);

@@ -61,7 +61,7 @@ test("the reference has the timeout of each of an agent's actions", async (t) =>
   }
 });
 
-test('typed words become code, and other text cannot be read as Markdown', async (t) => {
+test('commands and paths are formatted as code, and Markdown characters in other text are escaped', async (t) => {
   t.equal(inline('run xcatha-setup --share (see /etc/hosts).'), 'run `xcatha-setup --share` (see `/etc/hosts`).');
   t.equal(inline("node_exporter's I/O"), "`node_exporter`'s I/O");
   t.equal(inline('see docs/checks.md, * or <node>'), 'see [checks.md](checks.md), \\* or \\<node>');

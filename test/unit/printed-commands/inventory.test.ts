@@ -33,7 +33,7 @@ test('every command that deletes or overwrites has a row in table.ts, or a reaso
   t.strictSame([...unused], [], 'and nothing is listed that is no longer there');
 });
 
-test('the scan finds such commands, and not ordinary words', async (t) => {
+test('the scan detects destructive commands, and ignores ordinary words', async (t) => {
   const isFound = (source: string) => commandTexts(source).some((text) => destructive.test(text));
   const commands = [
     "warning(text, 'run rm -rf /install/old')",

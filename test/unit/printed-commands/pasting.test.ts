@@ -27,7 +27,7 @@ function paste(t: Test, row: Row, hosts: Hosts, host: string, command: string, w
 }
 
 for (const [title, row] of Object.entries(rows)) {
-  test(`${title}: the command works once, and does no harm later or elsewhere`, async (t) => {
+  test(`${title}: the printed command works once, and is harmless if run later or on the other host`, async (t) => {
     const command = commandIn(await row.print(t));
     const prepared = () => {
       const hosts = new Hosts(t);
@@ -54,7 +54,7 @@ for (const [title, row] of Object.entries(rows)) {
   });
 }
 
-test("the own copy's command says why it refuses, on either host after a move, and succeeds a second time", async (t) => {
+test('the command for writes on the passive node is idempotent, and refuses with a reason on either host after a move', async (t) => {
   const command = commandIn(ownCopyLines(['/install/a']));
   const hosts = new Hosts(t);
   hosts.write({ 'mn2/own/a': 'a' });
@@ -64,14 +64,16 @@ test("the own copy's command says why it refuses, on either host after a move, a
   for (const host of ['mn1', 'mn2']) t.strictSame(hosts.paste(host, command), refusal, host);
 });
 
-test("a name with a line end is taken from the list, and does not break the own copy's command", async (t) => {
+test('the command for writes on the passive node reads a name with a newline from a file list', async (t) => {
   t.match(commandIn(ownCopyLines(['/install/a\nb'])), /^[^\n]* --files-from=[^\n]*$/);
 });
 
 const asRoot = ['/usr/bin/unshare', '--map-root-user', '--mount'];
 const skip = spawnSync(asRoot[0], [...asRoot.slice(1), 'true']).status !== 0 && 'this user cannot create namespaces';
 
-test("a takeover while the own copy's command runs does not remove a shared file", { skip }, async (t) => {
+test('the command for writes on the passive node removes no shared file if a takeover happens meanwhile', {
+  skip,
+}, async (t) => {
   const hosts = new Hosts(t);
   for (const name of ['mn1/install', 'mn2/install', 'bin/unshare']) rmSync(hosts.path(name));
   mkdirSync(hosts.path('mn1/install'));

@@ -147,8 +147,11 @@ function renumbering(kind: 'users' | 'groups', table: string, calls: RegExp): Ro
 }
 
 export const rows: Readonly<Record<string, Row>> = {
-  "writes to the passive node's own copy": ownCopy,
-  'the same for many files': { ...ownCopy, print: () => ownCopyLines(written.slice(0, 1), written.length) },
+  'handling writes on the passive node': ownCopy,
+  'handling many writes on the passive node': {
+    ...ownCopy,
+    print: () => ownCopyLines(written.slice(0, 1), written.length),
+  },
   'erasing the signatures of a disk': {
     ...disk,
     print: () => linesOf(signatureProblem('/dev/sdb', { bytes: diskBytes }, ['swap'], false)),
@@ -248,7 +251,7 @@ export const rows: Readonly<Record<string, Row>> = {
     effect: { 'shared/postscripts/a': 'reinstall xCAT\n' },
     alsoActs: ['twice'],
   },
-  'making the zones anew': {
+  'regenerating the zones': {
     source: { 'lib/inspection/rules/services.ts': ['makedns -n'] },
     print: async () =>
       adviceOf(await goodFacts({ namedVariants: { known: ['named-chroot'] } }), 'services-named').slice(2),
@@ -260,7 +263,7 @@ export const rows: Readonly<Record<string, Row>> = {
     effect: { 'mn1/var/named/db.cluster': /^made by/ },
     alsoActs: ['twice'],
   },
-  "making DHCP's configuration anew": {
+  'regenerating the DHCP configuration': {
     source: { 'lib/setup/steps/attributes.ts': ['makedhcp -n && makedhcp -a'] },
     print: () => linesOf(dhcpWarning),
     on: 'mn1',

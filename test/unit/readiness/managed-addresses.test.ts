@@ -77,7 +77,7 @@ test("the pair's own hosts, the networks of the virtual addresses and disabled r
   t.strictSame(await activeNode(t, tables, { hosts, computed: () => '10.148.0.1' }).read(), {});
 });
 
-test('of 10,000 nodes xCAT computes a few hundred values, which cover every rack and a small group', async (t) => {
+test('for 10,000 nodes xCAT is queried for a sample of a few hundred, which covers every rack and a small group', async (t) => {
   const numbers = Array.from({ length: 10_000 }, (_, at) => at);
   const inRack = (net, at) => `10.${net}.${Math.floor(at / 40)}.${(at % 40) + 1}`;
   const tables = {

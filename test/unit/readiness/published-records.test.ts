@@ -54,7 +54,7 @@ test('ldd is not run on a program that another user could have placed', async (t
   t.strictSame(node.changes(), ['ldd /bin/true']);
 });
 
-test('published verdicts with an invalid field are ignored', async (t) => {
+test('published readiness results with an invalid field are ignored', async (t) => {
   const publish = publisher(t);
   const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], reasons: [], remarks: [], blocked: [] };
   t.equal((await readVerdicts(publish(verdict))).size, 1);

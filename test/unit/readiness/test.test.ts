@@ -110,7 +110,7 @@ test('files and settings that only the active node lacks do not affect readiness
   ]);
 });
 
-test('a service configuration counts in both directions, and notes and jobs do not count', async (t) => {
+test('a service configuration that either node lacks affects readiness, but other files, packages and jobs do not', async (t) => {
   const withReport = async (report: TestFacts['comparison']) => (await tested({ comparison: report })).reasons;
   t.match(await withReport(comparison({ node: 'mn2' }, { services: {} })), [
     /^nodes-files: .*rsyslog.conf is missing on mn2/,
@@ -212,7 +212,7 @@ const good: Verdict = {
 };
 const fault = { id: 'room-here', severity: 'warning', evidence: 'full' } as const;
 
-test('a test is due after its period, sooner after a fault, and at once on demand', async (t) => {
+test('a readiness test is due after its interval, sooner after a fault, and at once on request', async (t) => {
   t.ok(isTestDue(undefined, [], 5));
   t.same(
     [1100, 1240].map((uptime) => isTestDue(good, ['a'], uptime)),
@@ -236,7 +236,7 @@ test('an incomplete comparison is repeated at once, and becomes a fault if it la
   t.strictSame(judgeComparison([], 1480, first.since), { reasons: [], remarks: [] });
 });
 
-test('a verdict is valid until it is stale, and a missing one is reported only if it was due', async (t) => {
+test('a readiness result is valid until it expires, and a missing one is reported only if it was due', async (t) => {
   const recorded = await clusterOf();
   const start = Math.max(...operations(recorded.cib).map(({ ended }) => ended));
   const judged = (
@@ -271,7 +271,7 @@ test('a verdict is valid until it is stale, and a missing one is reported only i
   t.same(excused, [true, false], 'the attribute becomes stale only when the verdict does');
 });
 
-test('a missing verdict is explained only by what this node knows', async (t) => {
+test('a missing readiness result is explained only with facts that this node has', async (t) => {
   const recorded = await clusterOf();
   const start = Math.max(...operations(recorded.cib).map(({ ended }) => ended));
   const verdicts = new Map([['mn1', { ...good, at: start, activeAt: start }]]);
@@ -292,7 +292,7 @@ test('a missing verdict is explained only by what this node knows', async (t) =>
   t.equal(said('mn2', -20, true), '', 'a small correction of the clock');
 });
 
-test('a cleanup just after a long start does not make the verdict late', async (t) => {
+test('a cleanup just after a long start does not make the readiness result overdue', async (t) => {
   const end = 1_900_000_000;
   const probe = `<lrm_rsc_op operation="monitor" interval="0" rc-code="0" last-rc-change="${end}"/>`;
   const state = `<node_state uname="mn2"><lrm_resource id="xcat-services">${probe}</lrm_resource></node_state>`;
@@ -311,7 +311,7 @@ test('a node that has rebooted and is not probed yet is not taken for an earlier
   t.match(one, { state: 'untested', remarks: [/first test has not finished/] });
 });
 
-test('a node that the cluster would not choose is not ready, whatever its test says', async (t) => {
+test('a node in standby is not ready, even if its readiness test has passed', async (t) => {
   const cluster = await clusterOf({
     mon: (text) => text.replace(/(<node name="mn1"[^>]* standby=)"false"/, '$1"true"'),
   });
@@ -341,7 +341,7 @@ test('the firewall may close the port of a database that no service node uses', 
   t.same(ports('postgresql'), [53, 3001]);
 });
 
-test('a failed drill keeps a node from being ready, but not from the next drill', async (t) => {
+test('a failed drill makes a node not ready, but does not prevent the next drill', async (t) => {
   const note =
     '<instance_attributes id="n"><nvpair id="d" name="xcatha-drill-failed" value="04:00Z: http"/></instance_attributes>';
   const cluster = await clusterOf({

@@ -16,7 +16,7 @@ function exchange(t) {
 
 const verdict = { boot: 'b', uptime: 1, at: 1, demands: [], remarks: [], blocked: [] };
 
-test('a verdict keeps its steps, and has a remedy in one line for earlier releases', async (t) => {
+test('a published readiness result keeps its advice as steps, and as one line for earlier releases', async (t) => {
   const { stored, publishVerdict, read } = exchange(t);
   const files = warning(listed('missing', ['/a', '/b']), { host: 'mn1', command: 'cp a b' });
   const reason = { ...mergeFindings(files, warning('x is off', 'start it')), id: 'nodes-files' };
@@ -38,7 +38,7 @@ test('a long list is cut before it is published', async (t) => {
   t.strictSame(render((await read())[0]).slice(-3), ['- cn8', '- 9991 more', '  to do: start them']);
 });
 
-test("an earlier release's remedy, in pieces of sentences, is read as steps", async (t) => {
+test("an earlier release's advice, stored as sentence fragments, is read as steps", async (t) => {
   const { stored, read } = exchange(t);
   const remedy = ['open ', 'them', ': ', { command: 'open a' }, '; ', { command: 'open b' }, '; ', 'or wait'];
   stored.set('mn2', { ...verdict, reasons: [{ severity: 'warning', evidence: 'blocked', remedy }] });

@@ -90,10 +90,12 @@ test('a run that has registered the group is not rolled back, although the clust
     await journal.note('register', { admitsNode: true });
     return rollbackProblem(journal);
   };
-  await t.test('registered', async (t) =>
+  await t.test('the rollback is refused if the group was registered', async (t) =>
     t.match(await problem(t, true), /may already run the management node on mn1/),
   );
-  await t.test('refused by the cluster', async (t) => t.equal(await problem(t, false), undefined));
+  await t.test('the rollback is allowed if the cluster refused the registration', async (t) =>
+    t.equal(await problem(t, false), undefined),
+  );
 });
 
 const unused: Readonly<Record<string, Interruption>> = {
@@ -119,10 +121,12 @@ test('a rollback keeps a copy of the files if the run has already attached them'
     await rollBack(planOf, recordingReporter());
     return Object.keys(node.files()).filter((path) => path.endsWith('/site.sqlite'));
   };
-  await t.test('attached', async (t) =>
+  await t.test('a copy is kept if the files were attached', async (t) =>
     t.match(await copies(t, claim), [/^\/shared\/.xcatha\/kept\/restore-\d+\/etc\//]),
   );
-  await t.test('not attached yet', async (t) => t.strictSame(await copies(t, { ...claim, byCluster: undefined }), []));
+  await t.test('no copy is kept if the files were not attached yet', async (t) =>
+    t.strictSame(await copies(t, { ...claim, byCluster: undefined }), []),
+  );
 });
 
 test("a rollback leaves the files that another node's restore has put there since", async (t) => {
@@ -131,7 +135,7 @@ test("a rollback leaves the files that another node's restore has put there sinc
   t.hasProps(node.files(), [table, manifestFile]);
 });
 
-test('a continued run that fails does not roll back used data, although it has claimed it again', async (t) => {
+test('a resumed run that fails does not roll back data that the cluster has used, although it has claimed it again', async (t) => {
   const node = interrupted(t, { owner: claim });
   const failing: Step = {
     ...{ id: 'policy', name: 'the policy', title: () => 'the policy', check: async () => StepPlan.todo() },
@@ -158,7 +162,7 @@ test('a continued run that fails does not roll back used data, although it has c
   t.equal(await rollBack(planOf, recordingReporter()), true, 'once the data has been moved away, it is rolled back');
 });
 
-test('a continued restore does not load its tables over used data', async (t) => {
+test('a resumed restore does not overwrite tables that the cluster has used', async (t) => {
   interrupted(t, { owner: claim });
   const step = restorePlan.find(({ id }) => id === 'restore-database');
   const context = sampleContext(journalFile, { journal: Journal.read() as Journal, options: { ...options, restore } });

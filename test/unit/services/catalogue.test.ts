@@ -46,7 +46,7 @@ test("after the last attempt, a start fails with that attempt's error", async (t
   }
 });
 
-test('a service that has stood still for stall_timeout is not tried again', async (t) => {
+test('a start is not retried for a service that has stalled for stall_timeout', async (t) => {
   t.teardown(() => endStandstill('named'));
   let tries = 0;
   const work = async () => {

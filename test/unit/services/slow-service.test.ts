@@ -26,7 +26,7 @@ test('a service that answers late is healthy', async (t) => {
   t.equal(await ask(120_000), undefined);
 });
 
-test('a silent service waits, and fails after stall_timeout', async (t) => {
+test('a service that does not answer is reported as service-waits, and fails after stall_timeout', async (t) => {
   const { ask, site } = await webServer(t, () => {});
   t.match(await ask(500), {
     id: 'service-waits',
@@ -39,7 +39,7 @@ test('a silent service waits, and fails after stall_timeout', async (t) => {
   t.match(await askService('http', site, Deadline.in(120_000), 100), { id: 'http-install' }, 'or at a given limit');
 });
 
-test('a wrong answer and a refusal fail at once', async (t) => {
+test('an HTTP error or a refused connection fails at once', async (t) => {
   const { ask, close } = await webServer(t, (_request, response) => void response.writeHead(500).end());
   t.match(await ask(120_000), { id: 'http-install', message: /status 500/ });
   close();

@@ -36,10 +36,10 @@ test('keys and certificates are found wherever sshd has them, and are passed as 
 
 for (const [title, named, passed] of [
   ['sshd_config names no key', [], [1, 2]],
-  ['it names the same keys, as on the first node with EL8', ['rsa', 'ed25519'], []],
-  ['it names one of them', ['ed25519'], [1]],
-  ['it names the keys of another host', ['other rsa', 'other ed25519'], [1, 2]],
-  ['it names another key first, which sshd would prefer', ['other rsa', 'rsa'], [1, 2]],
+  ['sshd_config names the same keys, as on the first node with EL8', ['rsa', 'ed25519'], []],
+  ['sshd_config names one of these keys', ['ed25519'], [1]],
+  ['sshd_config names the keys of another host', ['other rsa', 'other ed25519'], [1, 2]],
+  ['sshd_config names another key first, which sshd would prefer', ['other rsa', 'rsa'], [1, 2]],
 ] as const) {
   test(`sshd gets each host key of the virtual address once if ${title}`, async (t) => {
     const installed = sshFiles({ keys: ['rsa', 'ed25519'], certificates: ['certificate'] }, ['10.0.0.100']);

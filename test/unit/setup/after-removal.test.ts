@@ -41,13 +41,13 @@ test('the commands are those of the guide, and work as printed', async (t) => {
   t.equal(run(job.replace('./etc/', '/etc/')), 'dumpxCATdb -p /var/backups/xcat-tables 0077\n');
 });
 
-test("the rule for the name in xcatd's certificate is to be kept", async (t) => {
+test("the advice is to keep the policy rule for the name in xcatd's certificate", async (t) => {
   const text = await warnings(t, {}, 'mn2');
   t.match(text, /still trusts mn2\s+to do: keep that rule/);
   t.notMatch(text, 'chtab');
 });
 
-test('each job of the guide is named, and a passive node hears of nothing else', async (t) => {
+test('each cron job from the guide is reported, and a passive node gets no other warning', async (t) => {
   const jobIn = (page: string) => /\* \* \* root [^'\n]*/.exec(guide(page))[0];
   const files = {
     '/etc/cron.d/backup': jobIn('backup.md'),

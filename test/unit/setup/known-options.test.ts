@@ -129,7 +129,7 @@ test('--no-fencing is inferred from the registered cluster, not from the last ru
   t.same(completeOptionsFrom(usual, { cib: await cibWith('', off), held }).taken, [], 'a first node has to ask for it');
 });
 
-test('fencing devices without the arbiter are named again, unless they have been deleted', async (t) => {
+test('--fence is taken from the last run for devices that still exist and lack the arbiter', async (t) => {
   const last = readOptions({ ...usual, fences });
   const resources = group() + primitive('fence-mn1') + primitive('xcat-ping', { host_list: '10.0.0.254' });
   t.match(completeOptionsFrom({}, { cib: await cibWith(resources), last, held }).texts, {
@@ -147,7 +147,7 @@ test('an interrupted run continues with its options, but asks for confirmation a
   t.strictSame(completeOptionsFrom({}, { interrupted, cib, held }).texts, begun);
 });
 
-test("--drbd is this node's disk, or else the device that the first node was given", async (t) => {
+test("--drbd defaults to this node's disk, or else to the device given on the first node", async (t) => {
   const cib = await cibWith(group(), propertySetXml('xcatha-drbd', { device: '/dev/sdb' }));
   t.equal(completeOptionsFrom({}, { cib, held }).texts.drbd, '/dev/sdb');
   t.equal(completeOptionsFrom({}, { cib, held, drbdDisk: '/dev/disk/by-id/a' }).texts.drbd, '/dev/disk/by-id/a');

@@ -77,7 +77,7 @@ test('only the first node is activated during the set-up, and only until the dea
   t.equal(needsActivation(sampleContext(path, { journal })), false);
 });
 
-test('a node is missing if it is expected and has not joined', async (t) => {
+test('notJoined lists the expected nodes that have not joined', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   t.same(notJoined(sampleContext(path)), ['mn2']);
   t.same(notJoined(sampleContext(path, { records: [{ ...record, node: 'mn2' }] })), []);
@@ -85,7 +85,7 @@ test('a node is missing if it is expected and has not joined', async (t) => {
   t.same(notJoined(sampleContext(path, { node: 'mn2', records: [record] })), []);
 });
 
-test('the group may run on the nodes that are set up, unless the storage may be moved for the next one', async (t) => {
+test('the group is allowed on the nodes that are set up, unless the storage may have to move to the next one', async (t) => {
   const path = join(t.testdir(), 'journal.json');
   const allowed = (changes: Parameters<typeof sampleContext>[1]) => allowedNodes(sampleContext(path, changes));
   const filesystem = { device: '/dev/sdb', type: 'xfs' };
@@ -107,7 +107,7 @@ test('the group may run on the nodes that are set up, unless the storage may be 
   }
 });
 
-test('the deactivation names the holders of the disk, and may end them, only if the disk may be moved next', async (t) => {
+test('the deactivation warns of processes that block the unmount, and may end them, only if the disk may move next', async (t) => {
   const stops: unknown[] = [];
   const stub = (name: string, functions: object) => ({
     [`../../../lib/${name}`]: { ...require(`../../../lib/${name}`), ...functions },
@@ -133,7 +133,7 @@ test('the deactivation names the holders of the disk, and may end them, only if 
   t.strictSame({ warnings, stops }, { warnings: [1, 0], stops: [false, true] });
 });
 
-test('on a node that joins, no step of the activation has anything to do', async (t) => {
+test('on a joining node, all activation steps are unneeded', async (t) => {
   const context = sampleContext(join(t.testdir(), 'journal.json'), { mode: 'join', activeOn: 'mn1' });
   for (const id of ['vip', 'links', 'extra-vips', 'attributes', 'policy', 'deactivate']) {
     const step = plan.find((candidate) => candidate.id === id);

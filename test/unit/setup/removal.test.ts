@@ -82,7 +82,7 @@ test('a removal is refused if no node has been active yet', async (t) => {
   );
 });
 
-test('a node whose data set was replaced can be removed only if its own set is no longer in use', async (t) => {
+test('a node whose data set was replaced can be removed only if its old data set is no longer in use', async (t) => {
   const back = { ...here, found: 'set-2' };
   const cases: readonly (readonly [string, Partial<RemovalState>, boolean])[] = [
     ['the old set still runs here', {}, false],

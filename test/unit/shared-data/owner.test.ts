@@ -79,7 +79,7 @@ test('data is not taken while its owner is alive, and the error names the owner'
   t.equal(read().node, 'mn2', 'nothing was written');
 });
 
-test("a pause of the storage does not count as the owner's silence", async (t) => {
+test('a pause of the storage does not count towards owner_timeout', async (t) => {
   const { take, read, shared, clock } = fixture(t, other);
   const heartbeat = join(shared, '.xcatha', 'owner.alive.mn2');
   writeFileSync(heartbeat, '7');

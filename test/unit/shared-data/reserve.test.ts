@@ -15,7 +15,7 @@ function diskSpace(sizeBytes: number, bytes: number, changes: Partial<DiskSpace>
   return { type: 'xfs', sizeBytes, free, freeUserBytes: bytes, reserveBytes: 0, reserveFiles: [], ...changes };
 }
 
-test('the reserve covers several takeovers, and never uses the space that one needs', async (t) => {
+test('the reserve covers several takeovers, and never takes the space that a takeover needs', async (t) => {
   for (const database of ['sqlite', 'postgresql'] as const) {
     for (const size of [gib, 100 * gib, 10_000 * gib]) {
       const needs = takeoverNeeds(diskSpace(size, 0), database).bytes;
@@ -35,7 +35,7 @@ test('the reserve is small when space is plentiful, and holds inodes only if the
   t.equal(wantedReserve(diskSpace(gib, gib, { free }), 'sqlite').inodes, 0);
 });
 
-test('a database server cannot take over without blocks or without inodes; the reserve counts', async (t) => {
+test('a disk without free blocks or inodes counts as exhausted for a database server, unless there is a reserve', async (t) => {
   const reserveFiles = Array.from({ length: 32 }, (_, index) => `inode-${index}`);
   const noInodes = { free: { bytes: gib, inodes: 0 } };
   t.ok(isExhausted(diskSpace(gib, 0), 'postgresql'));

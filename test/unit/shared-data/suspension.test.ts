@@ -16,7 +16,7 @@ function reason(states: Parameters<typeof state>[0][], limitMs = 19_000) {
   return whyWritesWait(Deadline.in(limitMs), async () => state((states.length > 1 ? states.shift() : states[0]) ?? {}));
 }
 
-test('DRBD explains a wait while it waits for a lost peer', async (t) => {
+test('a storage delay is attributed to DRBD while it waits for a lost peer', async (t) => {
   fakeClock(t);
   const fencing = /until the other node is fenced/;
   t.match(await reason([frozen]), fencing);
@@ -24,7 +24,7 @@ test('DRBD explains a wait while it waits for a lost peer', async (t) => {
   t.match(await reason([{ pending: 3 }, { connection: 'Connecting' }]), fencing, 'the suspension has just ended');
 });
 
-test('DRBD does not explain a wait if it is not waiting for a lost peer', async (t) => {
+test('a storage delay is not attributed to DRBD if it is not waiting for a lost peer', async (t) => {
   const clock = fakeClock(t);
   t.equal(await reason([{}]), undefined);
   t.equal(await reason([{ connection: 'Connecting' }]), undefined, 'the peer has been away for long');

@@ -12,7 +12,7 @@ function advice(status, statustime, { outages = [night], zone = 'UTC', disable =
   return node ? (node.mayBeWorking ? 'look' : 'reset') : 'nothing';
 }
 
-test('only a boot that is under way counts, and one that may be working is not reset', async (t) => {
+test('only a node that is booting is listed, and no reset is advised if it may still be working', async (t) => {
   const statuses = {
     reset: ['powering-on', 'netbooting'],
     look: ['installing', 'postbooting', 'booting', 'discovering', 'configuring'],
@@ -23,7 +23,7 @@ test('only a boot that is under way counts, and one that may be working is not r
   t.equal(advice('powering-on', '03-04-2026 02:59:00', { disable: '1' }), 'nothing', 'a disabled row');
 });
 
-test('a status from after the outage, or from long before it, is left out', async (t) => {
+test('a status from after the outage, or from long before it, is ignored', async (t) => {
   t.equal(advice('netbooting', '03-04-2026 03:00:20'), 'reset');
   t.equal(advice('netbooting', '03-04-2026 03:00:21'), 'nothing');
   t.equal(advice('powering-on', '03-04-2026 02:30:00'), 'reset');
@@ -33,7 +33,7 @@ test('a status from after the outage, or from long before it, is left out', asyn
   t.equal(advice('powering-on', '03-04-2025 02:59:00'), 'nothing', 'last year');
 });
 
-test('each outage counts, but not the time between two', async (t) => {
+test('a boot is listed if it began shortly before any outage, but not between two outages', async (t) => {
   const outages = [night, outage('2026-03-04T09:00:00Z', '2026-03-04T09:00:05Z')];
   const times = ['02:59:00', '06:00:00', '08:59:00'];
   t.same(
@@ -42,7 +42,7 @@ test('each outage counts, but not the time between two', async (t) => {
   );
 });
 
-test('a boot whose time is invalid or in the future needs a look, and a status without a time is ignored', async (t) => {
+test('a boot with an invalid or future time is listed for inspection, and a status without a time is ignored', async (t) => {
   for (const time of ['yesterday', '2026-03-04 02:59:00', '13-04-2026 02:59:00', '03-04-2026 11:59:00'])
     t.equal(advice('powering-on', time), 'look', time);
   t.equal(advice('installing', ''), 'nothing');

@@ -118,7 +118,7 @@ for (const [condition, world] of [
     { ...blocked, work: (pid, now) => (pid === server ? now >> 2 : 0) },
   ],
   ['the database server is computing for somebody else', working(server)],
-  ['it gives up every handshake', { answer: () => ({ afterMs: 11_000, code: 104 }) }],
+  ['it aborts every TLS handshake', { answer: () => ({ afterMs: 11_000, code: 104 }) }],
 ] as const) {
   test(`an xcatd that does not answer is hung within 190 s if ${condition}`, async (t) => {
     const second = await silentXcatd(t, world).hungAt();
@@ -129,7 +129,7 @@ for (const [condition, world] of [
 for (const [condition, world] of [
   ['all slots are taken', full],
   ['the few slots of site.xcatmaxconnections are taken', { isPolling: true }],
-  ['other requests come and go', { requests: (second) => [100, 101 + Math.floor(second / 14)] }],
+  ['other requests start and finish', { requests: (second) => [100, 101 + Math.floor(second / 14)] }],
   ['the client is waiting for a processor', starved(client)],
   ['its main process is waiting for a processor', starved(main)],
   ['the client is starved again and again', starved(client, (second) => second % 10 < 3)],
@@ -152,7 +152,7 @@ for (const [condition, world] of [
 
 test('a hang that begins during a request is found within 190 s too', async (t) => {
   for (let begin = 5; begin <= 105; begin += 10) {
-    await t.test(`after ${begin} s`, async (t) => {
+    await t.test(`a hang that begins after ${begin} s is detected in time`, async (t) => {
       const work = (pid: number, second: number) => (pid === worker ? Math.min(second, begin) : 0);
       const lasted = (await silentXcatd(t, { ...blocked, work }).hungAt(0)) - begin;
       t.ok(lasted >= 120 && lasted <= 190, `${lasted} s`);
@@ -160,7 +160,7 @@ test('a hang that begins during a request is found within 190 s too', async (t) 
   }
 });
 
-test('the reason states what was measured', async (t) => {
+test('the exit reason gives the waiting time, the last progress, the requests and the load', async (t) => {
   const { ask } = silentXcatd(t, { ...full, ...blocked });
   const measured = 'requests: 65, in a database call; load [\\d.]+, \\d+ in I/O wait\\)$';
   t.match(await ask(3), {
@@ -173,13 +173,13 @@ test('the reason states what was measured', async (t) => {
   });
 });
 
-test('a stall of our own process is not blamed on xcatd', async (t) => {
+test("a stall of the agent's own process is not attributed to xcatd", async (t) => {
   const stallMs = (second: number) => (second === 10 ? 300_000 : 0);
   const world = { stallMs, answer: () => ({ afterMs: 313_000, ...answered }) };
   t.match(await silentXcatd(t, world).ask(1800), { engine: 'SQLite' });
 });
 
-test('a time without monitors is no standstill', async (t) => {
+test('a period without monitors does not count as a stall', async (t) => {
   const { ask, wait } = silentXcatd(t);
   await ask();
   await wait(7200);
@@ -197,20 +197,20 @@ test("a connection that ends after xcatd's limit for a handshake is tried again,
     [{ code: 104 }, 1000, { id: 'xcatd-certificates' }],
     [premature, 1000, { id: 'xcatd-silent' }],
   ] as const) {
-    await t.test(`exit code ${refusal.code} after ${afterMs} ms`, async (t) => {
+    await t.test(`the client's exit code ${refusal.code} after ${afterMs} ms gives the expected result`, async (t) => {
       const answer = (attempt: number) => ({ afterMs, ...(attempt === 1 ? refusal : answered) });
       t.match(await silentXcatd(t, { answer }).ask(), expected);
     });
   }
 });
 
-test('a command waits once for an xcatd that stands still, and does not call it hung', async (t) => {
+test('a command waits only once for a stalled xcatd, and reports it as busy', async (t) => {
   const { ask, second } = silentXcatd(t, { ...blocked, isCommand: true });
   t.match([await ask(300), second()], [{ id: 'xcatd-busy' }, 31]);
   t.match([await ask(300), second()], [{ id: 'xcatd-busy' }, 36]);
 });
 
-test('a command waits until its deadline for an xcatd that works', async (t) => {
+test('a command waits until its deadline for an xcatd that makes progress', async (t) => {
   const { ask, second } = silentXcatd(t, { ...busyServer, isCommand: true });
   t.match([await ask(300), second()], [{ id: 'xcatd-busy' }, 300]);
 });

@@ -39,7 +39,7 @@ test("the paths that xCAT's tables refer to are collected", async (t) => {
   );
 });
 
-test('only a plain local directory of data can be shared as it is', async (t) => {
+test('only an existing local directory of data counts as shareable, not a link, a file or iscsidir', async (t) => {
   const top = t.testdir({ shared: { image: {} }, image: {}, luns: {}, pkglist: '' });
   symlinkSync(join(top, 'image'), join(top, 'link'));
   const places = await placesIn({

@@ -59,7 +59,7 @@ test("tftpserver becomes the virtual address in its network; elsewhere only this
   );
 });
 
-test('servers that are an address of this node become the virtual one', async (t) => {
+test("this node's address is replaced by the virtual address in the server columns of the networks table", async (t) => {
   const networks = [
     { netname: 'main', dhcpserver: '10.88.0.1', nameservers: '10.88.0.1,10.88.0.9' },
     { netname: 'other', dhcpserver: '10.92.0.9', nameservers: '<xcatmaster>' },
@@ -73,7 +73,7 @@ test('servers that are an address of this node become the virtual one', async (t
   t.same(wrongServers(networks, vip, ['10.99.0.1']), []);
 });
 
-test('nodes of a network without the virtual address are not sent to it', async (t) => {
+test("a network without a virtual address gets it only as dhcpserver, and otherwise xCAT's defaults", async (t) => {
   const networks = [
     { netname: 'main', net: '10.88.0.0', mask: '255.255.255.0', nameservers: '10.88.0.1', gateway: '10.88.0.1' },
     {

@@ -52,7 +52,7 @@ test('a restore onto DRBD formats first and hands the disk over; a registered gr
   ]);
 });
 
-test('an interrupted restore is not continued as a set-up, and a complete one leaves no trace in the options', async (t) => {
+test("an interrupted restore is not resumed as a set-up, and a completed one is removed from the journal's options", async (t) => {
   const path = join(t.testdir(), 'journal');
   const journal = Journal.begin(
     { options: { ...options, restore }, mode: 'create', node: 'mn1', set: 's' },
@@ -65,7 +65,7 @@ test('an interrupted restore is not continued as a set-up, and a complete one le
   t.same(Journal.read(path)?.options, options);
 });
 
-test("a restore never writes to the node's own disk, and says how to get the storage", async (t) => {
+test("a restore refuses the node's root file system, with advice on making the storage available", async (t) => {
   const cluster = await drbdPair();
   const refusal = (changes: Partial<RestoreTarget>) =>
     printed(restoreProblem)({

@@ -66,7 +66,7 @@ test('status lists merged requests as one fencing', async (t) => {
   t.equal(text.match(/reboot of mn1: success/g)?.length, 2);
 });
 
-test('status names a confirmation as such, and shows no date of 1970', async (t) => {
+test('status shows a manually confirmed fencing as such, and omits a date of 1970', async (t) => {
   const { text } = await status(withHistory('action="off" delegate="a human" completed="1970-01-03 03:00:00Z"'));
   t.match(text, /^fenced +time unknown: off of mn1: confirmed by an administrator$/m);
 });

@@ -23,7 +23,7 @@ test('the outage of a group that was stopped for long begins with the stop', asy
   t.same(outagesSince(moveAfter('begun', 1000), earlier), [{ began: 1000, ended: 1200 }], 'unless none is on record');
 });
 
-test('a later restart of one resource is another outage, and a reload is none', async (t) => {
+test('a later restart of one resource counts as another outage, but a reload does not', async (t) => {
   const later = [
     operation('xcat-network', 'start', 3000),
     operation('xcat-network', 'stop', 5000),

@@ -63,7 +63,7 @@ test('after the active node is shut down in maintenance mode, status and check r
   t.equal(groupNode(cluster), 'mn1', 'commands do not take the group for stopped');
 });
 
-test('the same holds where crm_mon lists the group as started on that node, as since Pacemaker 2.1.6', async (t) => {
+test('the outage is also reported if crm_mon lists the group as started on the offline node, as since Pacemaker 2.1.6', async (t) => {
   const listed = members
     .filter((id) => id !== 'xcat-network')
     .map((id) => `<resource id="${id}" role="Started" managed="false"><node name="mn1"/></resource>`);
@@ -80,7 +80,7 @@ test('the state is unknown if the address still answers, or the node has not lef
   t.match(lost, { code: 2, status: { state: 'unknown', clusterProblem: /not yet fenced$/ } });
 });
 
-test('the next step fits the reason why the group is unmanaged', async (t) => {
+test('the advice depends on why the group is unmanaged', async (t) => {
   const unmanaged = (text: string) => text.replace('maintenance-mode="true"', 'maintenance-mode="false"');
   const ofNode = (text: string) => unmanaged(text).replace(/(<node name="mn1"[^>]* maintenance=)"false"/, '$1"true"');
   const noteWith = async (mon) => (await reportsOn(await clusterFrom(t, left, { mon }))).status.notes[0];

@@ -106,7 +106,7 @@ test("each fencing level starts with an arbiter, and a device for all nodes come
   t.match(sbd?.device.params.settings, [{ name: 'pcmk_off_action', value: 'reboot' }]);
 });
 
-test('the file system of --device is sticky, but less than --prefer', async (t) => {
+test('the stickiness of the --device file system is positive, and below the score of --prefer', async (t) => {
   const { filesystem, preference } = buildModel(usual, {
     filesystem: { device: '/dev/sdb', type: 'xfs' },
     prefer: 'mn2',

@@ -40,7 +40,7 @@ test('a registered arbiter is updated to a new virtual address, even without --f
   t.same(registration(grown, bothNodes).changes, [], 'a level that has more devices by now stays');
 });
 
-test('the arbiter is asked only about nodes that have a level', async (t) => {
+test("the arbiter's pcmk_host_list has only the nodes that have a fencing level", async (t) => {
   const hosts = ({ model }: ReturnType<typeof registration>) =>
     model.arbiter?.devices[0]?.params.settings.find(({ name }) => name === 'pcmk_host_list')?.value;
   t.equal(hosts(registration(await cluster(ownDevices), [request('mn1')])), 'mn1');
@@ -96,7 +96,7 @@ function removed(cib: Cib) {
   return ownedObjects(cib).map(({ attributes }) => attributes.id);
 }
 
-test('a removal takes our levels with it; those that an administrator has changed lose only the arbiter', async (t) => {
+test("a removal deletes xcatha's fencing levels, and only removes the arbiter from those that were edited", async (t) => {
   t.same(removed(await registered()), ['fence-mn1-level-1', 'fence-mn2-level-1', 'fence-xcatha']);
   const grown = await registered([
     mn1Level,

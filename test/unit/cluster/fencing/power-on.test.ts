@@ -21,7 +21,7 @@ const address = { ip: 'bmc1' };
 const skipped = { ...address, pcmk_on_action: 'metadata' };
 const mark = { 'xcatha-power-on': 'true' };
 
-test('a new BMC behind the arbiter leaves its "on" to the arbiter, and keeps its power_wait', async (t) => {
+test('a new BMC device behind the arbiter is registered to leave the power-on to the arbiter, and keeps its power_wait', async (t) => {
   const [fence] = registration(await cluster([]), [request('mn1', 'fence_ipmilan', address)]).model.fences;
   const values = ({ settings }) => Object.fromEntries(settings.map(({ name, value }) => [name, value]));
   t.strictSame(values(fence.device.params), { ...skipped, pcmk_host_list: 'mn1' });
@@ -29,7 +29,7 @@ test('a new BMC behind the arbiter leaves its "on" to the arbiter, and keeps its
 });
 
 for (const [format, file] of Object.entries({ crm: 'group.crm', pcs: 'group.pcs', cib: 'group.xml' })) {
-  test(`${file} of a site has both settings, or neither if it writes its own meta attributes`, async (t) => {
+  test(`a site's ${file} gets both power-on settings, or neither if it writes its own meta attributes`, async (t) => {
     const fences = [request('mn1', 'fence_ipmilan', address), request('mn2', 'fence_ipmilan', skipped)];
     const { model } = registration(await cluster([]), fences);
     const shipped = readFileSync(join(sourceTree, 'crm-templates', file), 'utf8');
@@ -46,7 +46,7 @@ for (const [format, file] of Object.entries({ crm: 'group.crm', pcs: 'group.pcs'
 
 const unaffected = {
   'a device that is to leave the node off': request('mn1', 'fence_ipmilan', { ...address, pcmk_reboot_action: 'off' }),
-  'a device with its own "on"': request('mn1', 'fence_ipmilan', { ...address, pcmk_on_action: 'on' }),
+  'a device with its own pcmk_on_action': request('mn1', 'fence_ipmilan', { ...address, pcmk_on_action: 'on' }),
   'a device that is told its host': request('mn1', 'fence_ipmilan', { pcmk_host_map: 'mn1:bmc1' }),
   'a PDU': request('mn1', 'fence_apc_snmp', address),
 };
@@ -72,7 +72,7 @@ test('a repeated set-up changes no existing device', async (t) => {
   t.strictSame(model.fences, []);
 });
 
-test('the settings are removed with the arbiter, but not the same parameter of the site', async (t) => {
+test("a removal deletes xcatha's power-on settings, but keeps a pcmk_on_action that the site has set", async (t) => {
   const cib = await cluster([ipmi('fence-mn1', 'mn1', skipped, mark), ipmi('fence-mn2', 'mn2', skipped)]);
   t.strictSame(
     addedParameters(cib).map(({ attributes }) => attributes.id),
@@ -131,7 +131,7 @@ test('the agent runs without its own timeouts, as it does for Pacemaker', async 
 });
 
 const staysOff = {
-  'is not marked': ipmi('fence-mn1', 'mn1', skipped),
+  'lacks xcatha-power-on': ipmi('fence-mn1', 'mn1', skipped),
   'has pcmk_reboot_action=off': ipmi('fence-mn1', 'mn1', { ...skipped, pcmk_reboot_action: 'off' }, mark),
   'is disabled': ipmi('fence-mn1', 'mn1', skipped, { ...mark, 'target-role': 'Stopped' }),
 };
@@ -142,7 +142,7 @@ for (const [condition, own] of Object.entries(staysOff)) {
   });
 }
 
-test('before a new "off", a power-on of that node may finish, and is otherwise killed', async (t) => {
+test('a new fencing waits for a pending power-on of that node, which is killed at the deadline', async (t) => {
   const start = async (name: string, script: string) => {
     const words = ['-c', `echo; ${script}; exit`, 'internal', 'power-on', `${name}-${process.pid}`];
     const child = spawn('sh', words, { detached: true });

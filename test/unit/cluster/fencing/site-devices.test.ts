@@ -71,14 +71,14 @@ test('new levels name every device that could fence the node before', async (t) 
   t.same(ofMn1(planned(await cluster([disabled, onlyMn2], [], diskless), bothNodes)), ['1: fence-xcatha,fence-mn1']);
 });
 
-test('levels of an earlier release get SBD and the watchdog back, and the watchdog stays last', async (t) => {
+test('SBD and the watchdog are added to the levels of an earlier release, and the watchdog stays last', async (t) => {
   const earlier = await cluster([arbiter, ...ownDevices, sbd, ipmi('pdu', 'mn1')], ownLevels, diskless);
   t.same(ofMn1(planned(earlier)), ['1: fence-xcatha,fence-mn1', '2: fence-xcatha-2,sbd', '3: watchdog']);
   const last = await cluster([arbiter, ...ownDevices, sbd], [...ownLevels, level('mn1', 5, 'watchdog')], diskless);
   t.same(ofMn1(planned(last)), ['1: fence-xcatha,fence-mn1', '5: fence-xcatha-2,sbd', '6: watchdog']);
 });
 
-test("a node's first own device does not hide the level for all nodes", async (t) => {
+test('a node that gets its first own device keeps the device for all nodes as its second level', async (t) => {
   const forAll =
     '<fencing-level id="fence-all-level-1" target-pattern="." index="1" devices="fence-xcatha,fence-all"/>';
   const cib = await cluster([arbiter, device('fence-all', 'fence_pve')], [forAll]);
@@ -165,7 +165,7 @@ test('tie_delay is raised to exceed every fencing delay', async (t) => {
   t.same(await delayed({}, { 'stonith-timeout': '10s' }), ['set fence-xcatha pcmk_off_timeout=60s']);
 });
 
-test("priority-fencing-delay is the site's own, unless release 3e3a6b7 has set it", async (t) => {
+test('priority-fencing-delay is kept, unless release 3e3a6b7 has set it', async (t) => {
   const property = { 'priority-fencing-delay': '15s' };
   t.same(registration(await cluster(ownDevices, [], property), bothNodes).outdated, []);
   const group = sectionOf(render(buildModel(usual), 'cib', templates), 'resources').replace(

@@ -43,7 +43,7 @@ test("an operation's start and end are parsed with the precision of the log's ti
   t.end();
 });
 
-test('a slow monitor ended when its result changed, and a slow probe or stop began then', (t) => {
+test('last-rc-change is read as the end of a recurring monitor, and as the start of a probe or stop', (t) => {
   const changed = Date.parse('2026-12-17T11:00:20Z') / 1000;
   const times = { 'last-rc-change': String(changed), 'exec-time': '16400' };
   const ended = (operation, interval) => parseOperation('mn2', 'xcat-db', { ...times, operation, interval }).ended;

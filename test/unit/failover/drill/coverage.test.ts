@@ -18,19 +18,19 @@ function coverage(t: Test, running: string, expected: string | undefined, except
   return coverageOn('mn2', ['xcatd', 'tftp'], { 'xcat-services': { except } }, '/shared', Deadline.in(60_000));
 }
 
-test('a service that was down when the drill began is asked once a move has started it', async (t) => {
+test('a service that was down when the drill began is tested once a move has started it', async (t) => {
   t.strictSame(await coverage(t, 'xcatd named goconserver', undefined, 'nfs,ntp'), {
     services: ['xcatd', 'named', 'goconserver', 'tftp'],
     unasked: [],
   });
 });
 
-test('a service that should run is asked even if it stays down', async (t) => {
+test('a service that should run is tested even if it stays down', async (t) => {
   const { services } = await coverage(t, 'xcatd', 'xcatd goconserver');
   t.strictSame(services, ['xcatd', 'goconserver', 'tftp']);
 });
 
-test('every other service is named, unless it is excluded, not installed or an unused NFS server', async (t) => {
+test('an untested service is listed, unless it is excluded, not installed or an unused NFS server', async (t) => {
   const { unasked } = await coverage(t, 'xcatd ntp', 'xcatd ntp', 'named,conserver');
   t.strictSame(unasked, [
     { service: 'goconserver', detail: 'mn2 does not report it as running' },
@@ -38,7 +38,7 @@ test('every other service is named, unless it is excluded, not installed or an u
   ]);
 });
 
-test("the report's last line names what was not asked", async (t) => {
+test("the report's last line lists the untested services", async (t) => {
   const steps = ['prove', 'prove-back'].map((id) => ({ id, title: id, result: 'passed', detail: '', seconds: 1 }));
   const services = [
     { node: 'mn2', service: 'dhcpd', result: 'passed', detail: 'answered' },

@@ -61,7 +61,7 @@ test('without directory listings, the web server must serve a postscript', async
   }
 });
 
-test('a UDP server counts only if it answers in its protocol', async (t) => {
+test('a TFTP or NTP server passes the drill only if it replies in its own protocol', async (t) => {
   const socket = createSocket('udp4');
   await once(socket.bind(0, ip), 'listening');
   t.teardown(() => socket.close());
@@ -75,7 +75,7 @@ test('a UDP server counts only if it answers in its protocol', async (t) => {
   t.equal(await askTftpServer(server, 'file', 200), false);
 });
 
-test("a rule lets this host's firewall recognise another host's TFTP reply; it is no error if nft fails", async (t) => {
+test('the TFTP test adds a temporary nftables rule for the reply, and continues if nft fails', async (t) => {
   const socket = createSocket('udp4');
   await once(socket.bind(0, '127.0.0.2'), 'listening');
   t.teardown(() => socket.close());

@@ -55,7 +55,7 @@ test('no-quorum-policy=ignore does not replace two_node where the handler needs 
   t.equal(await findings(t, {}, fileSystem + clone, code), '', 'a DRBD of another service');
 });
 
-test('a handler without a clone is a problem', async (t) => {
+test('a fence-peer handler is reported as a problem if no clone manages its DRBD resource', async (t) => {
   t.match(await findings(t, { after: 'fs' }, fileSystem), /^problem: .*no clone manages r0/);
   t.match(await findings(t, { device: '/dev/drbd0', fstype: 'ext4' }, ''), /^problem: .*no clone manages r0/);
   t.equal(await findings(t, { drbd: '/dev/sdb' }, ''), '', '--drbd registers one');

@@ -65,7 +65,7 @@ test('each invalid option is refused with its name', async (t) => {
     t.throws(() => readOptions({ ...site, ...texts }), expected);
 });
 
-test('only a node that finds no record, or its own unfinished one, may format', async (t) => {
+test('a node may format the disk only if the CIB has no DRBD record, or its own unfinished one', async (t) => {
   const unready = { ...record, isReady: false };
   const outcome = (stored: typeof record | undefined, node: string, more = {}) => {
     const candidate = { node, ownSet: undefined, begunSet: undefined, isRegistered: false, ...more };
@@ -159,7 +159,7 @@ test("a removal deletes the ban of DRBD's fence handler too", async (t) => {
   );
 });
 
-test('a cluster waits for fencing until it has a device, or fencing is off', async (t) => {
+test('a cluster counts as waiting for fencing while it has fencing enabled and no device', async (t) => {
   const off = '<cluster_property_set id="o"><nvpair name="stonith-enabled" value="false"/></cluster_property_set>';
   t.equal(waitsForFencing(await cluster()), true);
   t.equal(waitsForFencing(await cluster('', '', off)), false);

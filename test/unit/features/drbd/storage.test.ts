@@ -18,7 +18,7 @@ async function provided(changes: Partial<DrbdSetup>, clusterNodes = ['mn1', 'mn2
   return { setup, ...providedStorage(setup, { options, cluster: { ...(await clusterOf()), clusterNodes } }) };
 }
 
-test('the first node plans with the file system that it is about to make', async (t) => {
+test("the first node's plan assumes the file system that it will create", async (t) => {
   const { setup, set, context, canBeExamined, expected, emptyProblem } = await provided({
     part: 'first',
     needsFormat: true,
@@ -35,13 +35,13 @@ test('the second node must mount the disk first, and find a data set on it', asy
   t.equal((await provided({ part: 'member' })).emptyProblem, undefined);
 });
 
-test('--drbd implies the file system, and in a larger cluster the two nodes', async (t) => {
+test('--drbd implies --device and --fstype, and in a larger cluster --nodes', async (t) => {
   const implied = { ...options, device: '/dev/drbd7', fstype: 'xfs', mountOptions: 'noatime' };
   t.strictSame((await provided({})).options, implied);
   t.strictSame((await provided({}, ['mn1', 'mn2', 'mn3'])).options, { ...implied, nodes: ['mn1', 'mn2'] });
 });
 
-test('without --drbd, nothing is provided', async (t) => {
+test('without --drbd, the feature provides no storage', async (t) => {
   const plain = readOptions(site);
   t.strictSame([options, plain].map(storageFeature.isRequested), [true, false]);
   const survey = { options: plain, cluster: await clusterOf(), earlier: undefined, relayed: undefined };

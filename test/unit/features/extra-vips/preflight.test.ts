@@ -49,13 +49,13 @@ test('an address that cannot work on this node is refused', async (t) => {
     t.match((await place([text])).findings, [{ severity: 'problem', evidence }], text);
 });
 
-test('the prefix length is that of the network; IPv6 may share the main name; a secondary address is taken over', async (t) => {
+test("an additional address gets its network's prefix length, may exist already, and with IPv6 may share the main name", async (t) => {
   const { extraVips, findings } = await place(['10.89.0.50,eth1', 'fd00::100/64,eth0,xcatmn']);
   t.same(findings, []);
   t.match(extraVips, [{ prefix: 24 }, { prefix: 64, hostname: 'xcatmn' }]);
 });
 
-test('a node that joins takes the addresses of the first one, on its own interface', async (t) => {
+test("a joining node inherits the first node's additional addresses, on its own interface", async (t) => {
   const first = { ...peer, extraVips: [{ ip: '10.89.0.100', prefix: 24, nic: 'ens4', hostname: 'mn-b' }] };
   const { extraVips, findings } = await place([], { records: [first] });
   t.same(findings, []);

@@ -73,7 +73,7 @@ test("every format includes the extra addresses, also with a site's copy of olde
   }
 });
 
-test('a further address starts before the database only with PostgreSQL, also with older templates', async (t) => {
+test('an additional address is ordered before the database only with PostgreSQL, also with older templates', async (t) => {
   const modelFor = (engine: 'postgresql' | 'mariadb') =>
     buildModel(usual, { further: extraVipResources(addresses, engine) });
   for (const format of formats) {

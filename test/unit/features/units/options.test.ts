@@ -10,7 +10,7 @@ setSelfCommand([process.execPath, resolve(sourceTree, 'build/js/xcatha.js')]);
 
 const usual = { directory: '/srv/shared', nic: 'eth0', ip: '10.0.0.100' };
 
-test('units of the host, of xcatha and of the cluster are refused', async (t) => {
+test('--unit refuses units that each host needs, or that xcatha or the cluster already manages', async (t) => {
   const refused = {
     'pacemaker.service': /each host/,
     'sshd:critical': /each host/,

@@ -58,7 +58,7 @@ test('a missing path has no fingerprint, and leaves no gap', async (t) => {
   }
 });
 
-test('links are followed, except in loops or into skipped directories', async (t) => {
+test('symbolic links are followed, except in loops or into skipped directories', async (t) => {
   const { at, list, notices, edit } = tree(t);
   symlinkSync('../b.txt', at('etc/sub/link'));
   symlinkSync('.', at('etc/sub/itself'));
@@ -78,7 +78,7 @@ test('a huge file is fingerprinted by its size, without being read', async (t) =
   t.ok(notices('etc/a.conf', () => truncateSync(at('etc/a.conf'), 2 ** 33 + 1)));
 });
 
-test('a later run reads only what has changed, also if its size and mtime are as before', async (t) => {
+test('a later run reads only changed files, and detects a change that keeps size and mtime', async (t) => {
   const { at, list, digests } = tree(t);
   const later = Date.now() + 60_000;
   t.capture(Date, 'now', () => later);
@@ -96,14 +96,14 @@ test('a later run reads only what has changed, also if its size and mtime are as
   t.match(reads.args(), { length: 1, 0: [/a\.conf$/] });
 });
 
-test('what a limit leaves out is named, and a later run continues', async (t) => {
+test('a listing reports where it reached the file limit, and that it is incomplete at its deadline', async (t) => {
   const { at, list } = tree(t);
   t.equal(list('etc', { files: 2 }).gap, `the limit of 2 files is reached at ${at('etc/b.txt')}`);
   t.equal(list('etc', { files: 4 }).gap, undefined);
   t.match(list('etc', { reading: Deadline.in(0) }), { gap: undefined, isBehind: true });
 });
 
-test('a name that is not UTF-8 is compared, and a link into /proc counts by its text', async (t) => {
+test('a file with a non-UTF-8 name is fingerprinted, and a link into /proc is not followed', async (t) => {
   const { at, list, notices } = tree(t);
   const latin1 = Buffer.concat([Buffer.from(at('etc/')), Buffer.from([0xe4])]);
   writeFileSync(latin1, 'one');

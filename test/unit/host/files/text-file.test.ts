@@ -23,7 +23,7 @@ test('a file has the same lines however it was saved', async (t) => {
   t.equal(readTextFile('/nonexistent'), undefined);
 });
 
-test('words end at a comment', async (t) => {
+test('splitting a line into words ignores its comment', async (t) => {
   t.strictSame(lineWords(' \ta  b\tc# d\r'), ['a', 'b', 'c']);
   t.strictSame(lineWords('  # a'), []);
 });
@@ -48,7 +48,7 @@ test('a FIFO, a device, a directory and a missing file are refused', async (t) =
   t.throws(() => readSmallFile('/nonexistent'), { message: /^\/nonexistent cannot be read: ENOENT/ });
 });
 
-test('a secret loses its BOM and line end, and nothing else', async (t) => {
+test('reading a secret strips only the BOM and the line ending', async (t) => {
   const write = scratchFile(t);
   for (const secret of ['Größe9', ' padded \t', '"quoted"', 'a#b\\']) {
     for (const text of [secret, `${secret}\n`, `${secret}\r\n`, `${secret}\rnext\r`, `\uFEFF${secret}\r\nnext`]) {

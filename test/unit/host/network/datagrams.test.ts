@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { test } from 'tap';
 import { flowControlSource } from '../../../../lib/host/network/datagrams';
 
-test('a flow control request reveals that a server on all addresses replies from another one', async (t) => {
+test('a flow control request detects that a server on the wildcard address replies from another address', async (t) => {
   const server = createSocket('udp4');
   await once(server.bind(0), 'listening');
   t.teardown(() => server.close());

@@ -54,7 +54,7 @@ test('blocked ports are determined from the firewalld zone that applies to the n
     [rich('family="ipv4" source address="10.0.0.2" accept', 'protocol value="icmp" accept'), [53, 3001]],
   ];
   for (const [index, [zones, blocked, name = 'public']] of cases.entries()) {
-    await t.test(`case ${index}`, async (t) => {
+    await t.test(`case ${index} gives the zone ${name} and its blocked ports`, async (t) => {
       const found = await verdict(t, zones);
       t.strictSame([found.blocked.map(({ port }) => port), found.zone], [blocked, name]);
     });

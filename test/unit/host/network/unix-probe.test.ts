@@ -25,7 +25,7 @@ async function stuckServer(t: Test) {
   return { path, pids: [server.pid], resume: () => server.stdin.end() };
 }
 
-test('a Unix socket has clients until its server has served them, even if they have given up', async (t) => {
+test('a Unix socket counts as having clients until its server has accepted them, even if they have disconnected', async (t) => {
   const { path, pids, resume } = await stuckServer(t);
   t.equal(hasUnixClients(pids), false);
   const client = connect(path);
@@ -37,7 +37,7 @@ test('a Unix socket has clients until its server has served them, even if they h
   t.ok(await waitUntil(() => !hasUnixClients(pids), Deadline.in(120_000)));
 });
 
-test('a server whose queue is full is silent, and its late answer counts', async (t) => {
+test('a server with a full backlog is reported as silent, unless it answers within the timeout', async (t) => {
   const { path, resume } = await stuckServer(t);
   for (let probe = 0; probe < 4; probe++) t.equal(await probeSocket({ path }, '', 300), 'silent');
   const patient = probeSocket({ path }, '', 120_000);

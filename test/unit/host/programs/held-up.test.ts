@@ -27,26 +27,26 @@ function unit(t: Test, state: (seconds: number) => string, ticks = (_seconds: nu
   };
 }
 
-test('a unit that waits for the disk for 90 s is given the time to finish afterwards', async (t) => {
+test('the timeout is extended for a unit that waits for the disk for 90 s', async (t) => {
   t.ok(await unit(t, (seconds) => (seconds < 90 ? 'D' : 'S')).endsAt(95));
 });
 
-test('a unit that gets little processor time is waited for beyond stall_timeout', async (t) => {
+test('a unit that gets little CPU time is waited for beyond stall_timeout', async (t) => {
   t.ok(await unit(t, () => 'R', Math.floor).endsAt(200));
 });
 
-test('a unit that sleeps gets no more time', async (t) => {
+test('the timeout is not extended for a sleeping unit', async (t) => {
   const { endsAt, seconds } = unit(t, () => 'S');
   t.strictSame([await endsAt(1), seconds()], [false, 0]);
 });
 
-test('a unit that stands still in I/O is given up after stall_timeout, and not waited for again', async (t) => {
+test('the wait for a unit that is stalled in I/O ends after stall_timeout, and is not repeated', async (t) => {
   const { endsAt, seconds } = unit(t, () => 'D');
   t.strictSame([await endsAt(200), seconds()], [false, 120]);
   t.strictSame([await endsAt(200), seconds()], [false, 120]);
 });
 
-test('a start gives a program more time while it computes, but a monitor does not, and a sleeping one gets none', async (t) => {
+test("a program's timeout is extended only in a start, and only while it uses the CPU", async (t) => {
   process.env.HA_RSCTMP = t.testdir({});
   const isLate = async (script: string) => (await run('perl', ['-e', script], { timeoutMs: 1000 })).timedOut;
   const computes = '1 while time < $^T + 3';

@@ -62,7 +62,7 @@ const others: Readonly<Record<string, readonly [Host, ...string[]]>> = {
     'a.timer (started by default.target)',
   ],
   'a path unit that was started by hand': [{ units: { 'a.path': { ...active, Triggers: 'web.service' } } }, 'a.path'],
-  'a timer that is off': [{ units: { 'a.timer': { Triggers: 'web.service' } } }],
+  'an inactive timer': [{ units: { 'a.timer': { Triggers: 'web.service' } } }],
   "another service's timer": [
     { units: { 'a.timer': { ...active, Triggers: 'a.service' }, 'a.service': { Requires: 'web.service' } } },
     'a.service (started by a.timer)',
@@ -79,7 +79,7 @@ const others: Readonly<Record<string, readonly [Host, ...string[]]>> = {
   'a helper that runs only with it': [
     { units: { 'web.service': { ...active, Wants: 'a.service' }, 'a.service': { ...active, BindsTo: 'web.service' } } },
   ],
-  'a unit of the cluster that needs it': [
+  'a cluster-managed unit that requires it': [
     { units: { ...boots('a.service'), 'a.service': { ...active, Wants: 'web.service' } }, controlled: ['a'] },
   ],
   'a unit of the cluster that upholds it': [
@@ -91,7 +91,7 @@ const others: Readonly<Record<string, readonly [Host, ...string[]]>> = {
     { units: { 'a.socket': { ...active, Accept: 'yes' }, 'a@connection.service': { Wants: 'web.service' } } },
     'a@connection.service (started by a.socket)',
   ],
-  'a unit that needs its socket': [
+  'a unit that requires its socket': [
     { units: { 'a.service': { ...active, Wants: 'b.socket' }, 'b.socket': { Triggers: 'web.service' } } },
     'a.service',
   ],
@@ -124,7 +124,7 @@ const others: Readonly<Record<string, readonly [Host, ...string[]]>> = {
 };
 
 for (const [title, [host, ...expected]] of Object.entries(others)) {
-  test(`what still starts a disabled service: ${title}`, async (t) => {
+  test(`the remaining activators of a disabled service are determined: ${title}`, async (t) => {
     t.strictSame((await startersOfWeb(t, host))?.others, expected);
   });
 }

@@ -71,9 +71,8 @@ test('attach creates a missing path, and detach removes it again', async (t) => 
 /** Every state in which a killed attach or detach can leave a path that had an original. */
 const interrupted = {
   'nothing was done yet': () => undefined,
-  'the original stands aside and there is no link yet (or no longer)': (path: string) =>
-    renameSync(path, asidePath(path)),
-  'the link is there': (path: string, source: string) => {
+  'the original was moved aside and there is no link': (path: string) => renameSync(path, asidePath(path)),
+  'the link exists': (path: string, source: string) => {
     renameSync(path, asidePath(path));
     symlinkSync(source, path);
   },

@@ -90,7 +90,7 @@ test('on NFSv4, and only there, files are read and overwritten with O_DIRECT', a
   t.strictSame(flags, [['iflag=direct'], ['oflag=direct'], [], []]);
 });
 
-test('outside a start, a delayed write is given up: it degrades a monitor, and blocks no other request', async (t) => {
+test('outside a start, a write that an NFS lease delays fails with storage-delayed, and blocks no other request', async (t) => {
   const { shared } = fixture(t);
   const path = join(shared, 'file');
   await hold(t, path, 'lease');
@@ -100,7 +100,7 @@ test('outside a start, a delayed write is given up: it degrades a monitor, and b
   t.equal(fs.readFileSync(path, 'utf8'), 'old');
 });
 
-test('a start waits for a delayed write beyond its limit, and says why', async (t) => {
+test('a start waits beyond its limit for a write that an NFS lease delays, and logs the reason', async (t) => {
   const { shared, lines, inStart } = fixture(t);
   const path = join(shared, 'file');
   const release = await hold(t, path, 'lease');
@@ -141,7 +141,7 @@ test('a start waits for leases only on NFSv4', async (t) => {
   t.match(await failureFrom(() => inStart(blocked)), { id: 'storage-hung' });
 });
 
-test('a service starts at once during a recall, and again after it if it has failed', async (t) => {
+test('a service is started at once during an NFS delegation recall, and retried afterwards if it has failed', async (t) => {
   const { shared, inStart } = fixture(t);
   const zone = join(shared, 'zones', 'db');
   const release = await hold(t, zone, 'lease');

@@ -87,7 +87,7 @@ test('options are parsed from drbdadm dump of 8.4 and 9, including the common se
   }
 });
 
-test('the configuration has the version of a module that is not loaded', async (t) => {
+test('the DRBD version is that of the loaded module, or else of the installed one', async (t) => {
   const version = async (loaded: string | undefined, installed: string) => {
     const run = async (program: string) => ({ stdout: program === 'modinfo' ? installed : '' });
     const { drbdConfiguration } = t.mockRequire(`${lib}/host/storage/drbd-configuration`, {
@@ -101,7 +101,7 @@ test('the configuration has the version of a module that is not loaded', async (
   t.equal(await version(undefined, ''), undefined);
 });
 
-test('a fence-peer handler is judged by its code and its arguments', async (t) => {
+test('the behaviour of a fence-peer handler is determined from its script and its arguments', async (t) => {
   const program = '/usr/lib/drbd/crm-fence-peer.9.sh';
   const handler = (text: string, words = '') => crmHandlerOf(`${program}${words}`, () => text);
   const compares = 'test $crmd = "online"\n';

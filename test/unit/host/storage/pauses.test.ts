@@ -63,7 +63,7 @@ test('a pause of 90 s only degrades the monitor, which then recovers', async (t)
   t.equal(await monitor(join(shared, 'file')), 'healthy');
 });
 
-test('a standstill of stall_timeout fails the monitor, and neither a stop nor a start waits for it again', async (t) => {
+test('a stall that reaches stall_timeout fails the monitor, and a later stop or start fails without waiting', async (t) => {
   const { shared, storage, monitor, untilWaiting, skip } = fixture(t);
   await untilWaiting();
   skip(120);
@@ -76,7 +76,7 @@ test('a standstill of stall_timeout fails the monitor, and neither a stop nor a 
     );
 });
 
-test('storage that finishes each request too late for the monitor never fails', async (t) => {
+test("storage that completes each request after the monitor's limit only degrades the monitor", async (t) => {
   const { monitor, resume, untilWaiting, skip } = fixture(t);
   for (let round = 0; round < 3; round++) {
     await untilWaiting();
@@ -86,7 +86,7 @@ test('storage that finishes each request too late for the monitor never fails', 
   }
 });
 
-test('a heartbeat that fails after it was abandoned fails the next monitor, unless a start came between', async (t) => {
+test('a heartbeat write that fails after its timeout fails the next monitor, unless a start came first', async (t) => {
   const { shared, fifo, readers } = fixture(t);
   const beat = (path: string, ms: number) =>
     inAction('monitor', () => sharedStorage(shared, long(), ms).overwrite(path, 'x', { sync: true })).catch(
@@ -136,7 +136,7 @@ for (const action of ['start', 'stop'] as const) {
   });
 }
 
-test('a claim that is interrupted by a pause decides again, and succeeds', async (t) => {
+test('a claim of ownership that a storage pause interrupts is retried, and succeeds', async (t) => {
   const { shared, fifo, readers } = fixture(t);
   // The first child that is to write pauses for ever.
   const [program, marker] = [join(dirname(shared), 'child'), join(dirname(shared), 'paused')];
@@ -148,7 +148,7 @@ test('a claim that is interrupted by a pause decides again, and succeeds', async
   t.strictSame(readers(), [], 'the late write was killed');
 });
 
-test('a stall of the monitor itself is not blamed on the storage', async (t) => {
+test('a stall of the monitor itself is not attributed to the storage', async (t) => {
   const { shared } = fixture(t);
   // The child stops this process for longer than the limit, and ends at once when both go on.
   const stall = ['/bin/sh', '-c', `kill -STOP ${process.pid}; sleep 1.5; kill -CONT ${process.pid}; echo done`];
@@ -158,7 +158,7 @@ test('a stall of the monitor itself is not blamed on the storage', async (t) => 
   t.match(result.stdout ?? result.id, /^(done\n|timeout)$/);
 });
 
-test('a child that only lacks a processor is not blamed on the storage', async (t) => {
+test('a child process that only waits for a CPU is not reported as hung storage', async (t) => {
   const { shared, storage } = fixture(t);
   const failure = await failureFrom(() =>
     inAction('monitor', () => storage().run(['/bin/sh', '-c', 'while :; do :; done'])),
@@ -167,7 +167,7 @@ test('a child that only lacks a processor is not blamed on the storage', async (
   t.equal(stuckChild(shared), undefined);
 });
 
-test('a standstill is too long exactly if nothing has progressed for stall_timeout', async (t) => {
+test('a stall exceeds its limit if and only if there was no progress for stall_timeout', async (t) => {
   const { skip } = fixture(t);
   const uptime = () => parseFloat(readFileSync('/proc/uptime', 'utf8'));
   const event = fc.record({

@@ -67,7 +67,7 @@ test('a command gives up on hung storage after its limit, and kills the child', 
   t.strictSame(await read, 'text', 'storage that answers again is used again');
 });
 
-test('a request without time does not blame the storage', async (t) => {
+test('a request whose deadline has expired fails with timeout, and the storage is not reported as hung', async (t) => {
   const shared = fixture(t);
   const fifo = fifoIn(shared);
   fakeClock(t);

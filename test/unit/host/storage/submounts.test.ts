@@ -26,7 +26,7 @@ test('a copy leaves out pseudo file systems, and touches none in its target', as
   ]);
 });
 
-test("mounts that the bind mount covers, and those that the site had before, are the host's own", async (t) => {
+test('mounts that the bind mount hides, or that existed before the set-up, do not count as stray mounts', async (t) => {
   const mounts = parseMounts(`${host}7 2 8:32 / /shared/install/archive rw - xfs /dev/sdc rw
 8 1 8:16 /install /install rw - xfs /dev/sdb rw
 9 8 0:7 / /install/new/proc rw - proc proc rw
@@ -39,7 +39,7 @@ test("mounts that the bind mount covers, and those that the site had before, are
   );
 });
 
-test('a removal updates a local disk below a path, and leaves a filer and an image alone', async (t) => {
+test('a removal updates a local disk below a path, and skips an NFS mount and a mounted image', async (t) => {
   const source = t.testdir({ disk: {}, filer: {}, iso: {} });
   const mounts = parseMounts(`${host}7 1 8:32 / /install/disk rw - xfs /dev/sdc rw
 8 1 0:50 / /install/filer rw - nfs4 filer:/repos rw

@@ -29,7 +29,7 @@ test('the SELinux mode is determined for now and for the next boot', async (t) =
     [{ [enforce]: '1', [config]: 'SELINUX=permissive\n', '/proc/cmdline': 'enforcing=1 ro\n' }, true, 'kernel'],
   ];
   for (const [index, [files, isEnforcing, atBoot]] of cases.entries()) {
-    await t.test(`case ${index}`, async (t) => {
+    await t.test(`case ${index} is ${isEnforcing ? 'enforcing' : 'not enforcing'} now`, async (t) => {
       machine(t, { files });
       t.strictSame(selinuxState(), { isEnforcing, atBoot });
     });

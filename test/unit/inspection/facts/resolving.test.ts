@@ -45,10 +45,10 @@ function withDnsmasq(t: Test, { options = '', address = '127.0.1.1', files }: Ho
 const hosts: readonly [title: string, host: Host, loops: boolean][] = [
   ['as packaged', {}, true],
   ['on all addresses', { address: '0.0.0.0' }, true],
-  ['told to read that file', { options: '--resolv-file=/etc/resolv.conf' }, true],
+  ['configured to read resolv.conf', { options: '--resolv-file=/etc/resolv.conf' }, true],
   ['of NetworkManager', { options: '--no-resolv --bind-interfaces' }, false],
   ['with resolvconf', { options: '-r /run/dnsmasq/resolv.conf' }, false],
-  ['after the advice', { files: { '/etc/dnsmasq.conf': 'no-resolv\nserver=10.0.0.53\n' } }, false],
+  ['configured as advised', { files: { '/etc/dnsmasq.conf': 'no-resolv\nserver=10.0.0.53\n' } }, false],
   ['with a file of its own', { files: { '/etc/dnsmasq.d/site': 'resolv-file=/etc/resolv.site\n' } }, false],
   ['of libvirt', { address: '192.168.122.1' }, false],
 ];
@@ -79,19 +79,19 @@ test('a resolver that gives no answer is at fault while named answers', async (t
   t.equal((await resolvingFacts(ip, site, [], soon()))?.reachesNamed, false);
 });
 
-test('it is not blamed if named no longer answers either', async (t) => {
+test('the resolver is not reported as faulty if named no longer answers either', async (t) => {
   await t.rejects(withAnswers(t, 'mn.xl.test')(ip, site, [], soon()), { id: 'timeout' });
 });
 
-test('silence means that no name server runs only if there was time to wait', async (t) => {
+test('no answer means that no name server runs, unless the deadline had already expired', async (t) => {
   const resolvingFacts = withAnswers(t);
   t.equal(await resolvingFacts(ip, site, [], soon()), undefined);
   await t.rejects(resolvingFacts(ip, site, [], Deadline.in(0)), { id: 'timeout' });
 });
 
 for (const [title, addresses] of [
-  ["it is an error if the cluster's named refuses or fails the queries", undefined],
-  ['it is no error if that named answers, but has no zone for the domain', []],
+  ["gathering the facts fails if the cluster's named refuses or fails the queries", undefined],
+  ["gathering the facts succeeds if the cluster's named answers but has no zone for the domain", []],
 ] as const) {
   test(title, async (t) => {
     const { resolvingFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {

@@ -21,7 +21,7 @@ test('a node that has not yet published xcat-ping is not reported as banned', as
   t.match(await pingFinding(''), { evidence: /^mn1 has not yet reported/, advice: /^wait/ });
 });
 
-test('a node that reaches no address needs a repair', async (t) => {
+test('a node with xcat-ping=0 is reported, with the advice to repair it', async (t) => {
   const finding = await pingFinding('<nvpair id="ping" name="xcat-ping" value="0"/>');
   t.match(finding, { evidence: 'by the node attribute xcat-ping', advice: 'repair what sets them on mn1' });
 });

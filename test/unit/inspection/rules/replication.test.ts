@@ -48,14 +48,14 @@ test('a pair in sync is reported as healthy on both nodes', async (t) => {
   }
 });
 
-test('the passive node says that it cannot see the data', async (t) => {
+test('on the passive node, status says that the data is mounted on the active node', async (t) => {
   const { text, json } = await answers({ on: 'mn1' });
   t.match(text, /\ndata +\/shared\/xcat: not mounted here; the cluster mounts it on the active node\n/);
   t.equal(json.mountedElsewhere, true);
   t.equal((await answers({})).json.mountedElsewhere, false);
 });
 
-test('while the storage starts, status says that, and not that a synchronisation has to finish', async (t) => {
+test('while the storage is being promoted, status reports that instead of the synchronisation', async (t) => {
   const drbd = 'Secondary UpToDate Connected SyncSource Inconsistent';
   const mon = (text: string) => text.replace(/role="Started"([^>]*>)\s*<node name="mn2"[^>]*>/g, 'role="Stopped"$1');
   const { code, json } = await answers({ drbd, mon, roles: { mn1: 'Unpromoted', mn2: 'Promoting' } });

@@ -35,7 +35,7 @@ test('check reports a shared directory that is a link, with bind mounts', async 
   t.match(resultOf('storage-answers', attached('symlink')), { state: 'ok' });
 });
 
-test('check reports what keeps the group from being registered', async (t) => {
+test('check reports a conflicting resource or an opt-in cluster that prevents the registration', async (t) => {
   const replaced = (by: string) => (text: string) => text.replace(/<group id="g-xcat".*<\/group>/s, by);
   const rival = replaced('<primitive id="old" class="systemd" type="xcatd"/>');
   const optIn = (text: string) =>
@@ -50,7 +50,7 @@ test('check reports what keeps the group from being registered', async (t) => {
   });
 });
 
-test('tuning is recommended, without a warning', async (t) => {
+test('check recommends --tune-cluster for unset properties, without a warning', async (t) => {
   const tuning = async (from: string, to: string) =>
     resultOf('cluster-tuning', await goodFacts({}, { cib: (text) => text.replaceAll(from, to) }));
   t.match(await tuning('load-threshold', 'other'), {

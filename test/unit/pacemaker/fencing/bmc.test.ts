@@ -24,7 +24,7 @@ async function pair(t: Test, ignored: number, second = pdu) {
   return () => whySkipBmc(cib, 'mn2', 'mn1');
 }
 
-test('a silent BMC is skipped once in each incident', async (t) => {
+test('an unresponsive BMC is skipped only once per incident', async (t) => {
   const whySkip = await pair(t, Number.POSITIVE_INFINITY);
   remember('bmc-skipped+mn2', uptimeSeconds() - 3600);
   t.equal(await whySkip(), 'fence-mn2 is skipped for the next fencing level: the BMC at 127.0.0.1 does not answer');
@@ -45,7 +45,7 @@ const useless = {
 };
 
 for (const [condition, second] of Object.entries(useless)) {
-  test(`a silent BMC is not skipped if ${condition}`, async (t) => {
+  test(`an unresponsive BMC is not skipped if ${condition}`, async (t) => {
     t.equal(await (await pair(t, Number.POSITIVE_INFINITY, second))(), undefined);
   });
 }

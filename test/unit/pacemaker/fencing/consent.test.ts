@@ -17,7 +17,7 @@ async function configurations() {
   return { repaired, broken: await cluster([arbiter, ...ownDevices], [level('mn2', 1, 'fence-xcatha')]) };
 }
 
-test('an attempt that may have begun before the repair of its level is refused, once', async (t) => {
+test('a fencing attempt that may have begun before its level was repaired is refused once', async (t) => {
   process.env.HA_RSCTMP = t.testdir();
   const { broken, repaired } = await configurations();
   t.equal(whyRefuse(repaired, after(1)), undefined, 'a recent CIB change alone causes no refusal');

@@ -14,7 +14,7 @@ async function withLevels(...levels: string[]) {
   return readFencing(await cluster([arbiter, ...ownDevices, ...more], levels));
 }
 
-test('the arbiter may consent where a real device has to succeed after it', async (t) => {
+test('the arbiter may report success if a real device must succeed after it', async (t) => {
   const safe = [
     ownLevels,
     [level('mn2', 1, 'fence-xcatha,ping,fence-mn2')],
@@ -30,7 +30,7 @@ test('the arbiter may consent where a real device has to succeed after it', asyn
   }
 });
 
-test('the arbiter must not consent unless a real device follows it, and such a topology is reported as a gap', async (t) => {
+test('a topology in which no real device follows the arbiter is refused, and reported as a fencing gap', async (t) => {
   const unsafe = [
     [],
     [level('mn1', 1, 'fence-xcatha,fence-mn1')],
@@ -52,7 +52,7 @@ test('the arbiter must not consent unless a real device follows it, and such a t
   t.match(whyConsentIsUnsafe(await withLevels(...ownLevels), 'MN1', 'mn1'), /no node fences itself/);
 });
 
-test('a level is no use if one of its devices cannot be used against the node', async (t) => {
+test('a level is reported as a fencing gap if one of its devices cannot fence the node', async (t) => {
   const gap = async (resources: string[], devices: string, constraints = '') =>
     fencingGap(readFencing(await cluster(resources, [level('mn2', 1, devices)], {}, constraints)), 'mn2', '')?.evidence;
   const stopped = device('fence-xcatha', 'fence_xcatha', {}, { 'target-role': 'Stopped' });

@@ -22,7 +22,7 @@ async function alarms(reports: CheckFacts['comparison']): Promise<string[]> {
 
 const withSection = (section: string, value: object) => ({ sections: { ...listing().sections, [section]: value } });
 
-test('a verdict gives the age of the report, and an old report does not count as agreement', async (t) => {
+test("a result gives the age of the other host's report, and is unknown instead of ok if that is old", async (t) => {
   const at = Date.parse('2026-11-24') / 1000;
   const synclists = (reports) => result('nodes-synclists', reports).then((one) => `${one?.state}: ${one?.evidence}`);
   t.equal(await synclists(comparison()), 'ok: 1 compared with mn1 (its report is 60 s old)');
@@ -32,7 +32,7 @@ test('a verdict gives the age of the report, and an old report does not count as
   t.match(await synclists(comparison({ at }, { synclists: {} })), /^warning: .* 24 h old/);
 });
 
-test('what was not compared is neither equal nor missing', async (t) => {
+test('files that were not compared are reported as such, not as equal or missing', async (t) => {
   const { scope } = listing();
   const earlier = { ...scope, tables: { ...scope.tables, sources: [] } };
   t.match(await result('nodes-synclists', comparison({ scope: earlier }, { synclists: {} })), {
@@ -48,7 +48,7 @@ test('what was not compared is neither equal nor missing', async (t) => {
   t.match(await result('nodes-files', { known: { ...comparison().known, others: [] } }), { state: 'skipped' });
 });
 
-test('the readiness test learns what has yet to be compared', async (t) => {
+test('the readiness test is told why a comparison is incomplete', async (t) => {
   const pending = (known) => pendingComparison(known, 'mn2', 'mn1');
   const { scope } = listing();
   t.same(pending(comparison().known), []);
@@ -65,7 +65,7 @@ test('the readiness test learns what has yet to be compared', async (t) => {
   t.same(pending({ ...comparison(unread).known, own: listing(unread) }), ["mn1 has not read xCAT's tables"]);
 });
 
-test('a report that cannot be read is named once', async (t) => {
+test('an unreadable report is reported by one check only', async (t) => {
   const unread = (obstacle) => ({ known: { ...comparison().known, others: [{ node: 'mn1', obstacle }] } });
   t.same(await alarms(unread('other-release')), [
     'nodes-reporting unknown: the hosts are not compared: mn1 runs another release of xcatha',
@@ -77,7 +77,7 @@ test('a report that cannot be read is named once', async (t) => {
   t.same(await alarms({ why: 'the disk fails' }), ['nodes-reporting unknown: the disk fails']);
 });
 
-test("different versions of xCAT are named once, and the services' files are still compared", async (t) => {
+test("different versions of xCAT are reported once, and the services' files are still compared", async (t) => {
   const xcat = { '/opt/xcat/lib/perl/xCAT/Version.pm': 'new', '/opt/xcat/sbin/xcatd': 'new' };
   t.same(await alarms(comparison({ xcatVersion: '2.19.0' }, { xcat, services: {} })), [
     'nodes-files warning: xCAT is none on mn2 and 2.19.0 on mn1, so /opt/xcat is not compared; /etc/rsyslog.conf is missing on mn1',
@@ -95,14 +95,14 @@ test('the advice distinguishes a file missing on the active node from one missin
   t.match(await advice(bob), /^while mn2 is active, .*; after a failover, /);
 });
 
-test('a warning says which host changed the file last', async (t) => {
+test('a warning about a differing file names the host that changed it last', async (t) => {
   const changedAt = (time: number) =>
     result('nodes-files', comparison(withSection('services', { files: { '/etc/rsyslog.conf': ['x', time] } })));
   t.match((await changedAt(-1)).evidence, '/etc/rsyslog.conf differs on mn1 (changed last on mn2)');
   t.match((await changedAt(1)).evidence, '(changed last on mn1)');
 });
 
-test('a host with release 0.5.0 is compared as far as it lists, and no file of its is copied or replaced', async (t) => {
+test('with a host on release 0.5.0, only the files that it lists are compared, and no command copies or replaces them', async (t) => {
   const earlier = (digests: object) => {
     const { local, ...sections } = listing({}, digests).sections;
     return comparison({ sections, namingHosts: undefined });
@@ -121,7 +121,7 @@ test('a host with release 0.5.0 is compared as far as it lists, and no file of i
   t.match(await advice({}), /rsync .* mn1:\//);
 });
 
-test('the names that one host lacks are looked at a fixed number of times, however many directories it lacks', async (t) => {
+test('the comparison takes linear time, however many directories one host lacks', async (t) => {
   const names = Array.from({ length: 2000 }, (_, at) => `/srv/sync/${at}`);
   const files = Object.fromEntries(names.map((name) => [`${name}/a`, ['x', 0]]));
   const directories = Object.fromEntries([...names, '/srv/sync/1x'].map((name) => [name, 0o755]));
@@ -141,13 +141,13 @@ test('the names that one host lacks are looked at a fixed number of times, howev
   );
 });
 
-test('a difference that either host lists as intended is not reported, and no other is excused', async (t) => {
+test("a difference is ignored only if it matches either host's ignore file", async (t) => {
   const differing = (ignored: string[]) => alarms(comparison({ ignored, routes: [] }, { services: {} }));
   t.same(await differing(['/etc/rsyslog.*', '10.99.0.0/16']), []);
   t.equal((await differing(['/etc/rsyslog', '/etc/rsyslogXconf', '/*.conf', '10.99.0.0/1'])).length, 2);
 });
 
-test('the note is short, complete with --all, and no part of the exit code', async (t) => {
+test('other differences give a short note, are listed in full with --all, and do not affect the exit code', async (t) => {
   const other = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`/etc/slurm/${at}.conf`, 'x']));
   const found = await results(
     comparison({}, { other: { ...other, '/etc/motd': 'x' }, packages: { bash: '5.1', nmap: '7' } }),
@@ -165,7 +165,7 @@ test('the note is short, complete with --all, and no part of the exit code', asy
   );
 });
 
-test('routes count by where they lead, not by their form', async (t) => {
+test('routes are compared by their effect on each network, not by their notation', async (t) => {
   const routed = (...routes) => result('nodes-routes', comparison({ routes }));
   t.match(await routed({ to: '10.0.0.0/8', via: '10.88.0.250' }, { to: '0.0.0.0/0', via: '10.1.1.1' }), {
     state: 'ok',
@@ -176,7 +176,7 @@ test('routes count by where they lead, not by their form', async (t) => {
   });
 });
 
-test('no command is given that would replace the accounts of a host', async (t) => {
+test('the advice for a differing /etc/passwd is to add the accounts, not to copy the file', async (t) => {
   const { advice } = await result('nodes-synclists', comparison({}, { synclists: { '/etc/passwd': 'x' } }));
   t.match(advice, 'add the missing accounts');
   t.notMatch(advice, 'rsync');

@@ -90,12 +90,12 @@ const awkward = `it's a "$(touch x)" *.conf; \\ ! -ä`;
 
 for (const [what, first, second, wanted, kept] of [
   ['a copy of a differing file', { [awkward]: 'one' }, { [awkward]: 'second' }, /copy it to mn2/, 'one'],
-  ['the opposite copy', { [awkward]: 'one' }, { [awkward]: 'second' }, /copy it to mn1/, 'second'],
+  ['a copy in the opposite direction', { [awkward]: 'one' }, { [awkward]: 'second' }, /copy it to mn1/, 'second'],
   ['a copy of a file that the active node lacks', {}, { [awkward]: 'second' }, /copy it to mn1/, 'second'],
   ['a removal on the passive node', {}, { [awkward]: 'second' }, /remove it, on mn2/, undefined],
   ['a removal on the active node', { [awkward]: 'one' }, {}, /remove it, on mn1/, undefined],
 ] as const) {
-  test(`${what} is made once, on its host, and no other choice acts after it`, async (t) => {
+  test(`the command for ${what} works once and only on its host, and the alternative then refuses`, async (t) => {
     const { at, lines, compare, run, choice, refuses } = await pair(t, first, second);
     const { node, command } = choice(wanted);
     await refuses(
@@ -115,7 +115,7 @@ for (const [what, first, second, wanted, kept] of [
     for (const line of acting) for (const one of nodes) await refuses(one, line, 'afterwards');
   });
 
-  test(`${what} is refused if either host has changed the file since`, async (t) => {
+  test(`the command for ${what} refuses if either host has changed the file since`, async (t) => {
     for (const changed of nodes)
       await t.test(changed, async (t) => {
         const { at, choice, refuses } = await pair(t, first, second);
@@ -127,12 +127,12 @@ for (const [what, first, second, wanted, kept] of [
   });
 }
 
-test('the first command shows the difference, and not on the other host', async (t) => {
+test('the first advised command shows the difference, and refuses on the other host', async (t) => {
   for (const [first, shown] of [
     [{ [awkward]: 'one\n' }, /^(-rw.*\n){2}.*^-one\n\+two$/ms],
     [{}, /^-rw.*^\+two$/ms],
   ] as const)
-    await t.test('shown', async (t) => {
+    await t.test('the output shows the difference', async (t) => {
       const { lines, run, choice, refuses } = await pair(t, first, { [awkward]: 'two\n' });
       const { node, command } = choice(/to see how/);
       t.equal(lines[2], command);
@@ -145,7 +145,7 @@ test('the first command shows the difference, and not on the other host', async 
     });
 });
 
-test('a site that only one host has enabled is disabled, or enabled, and its file stays as it is on each', async (t) => {
+test('a link that only one host has is removed or copied, and its target stays unchanged on both', async (t) => {
   for (const wanted of [/remove it/, /copy it to mn1/])
     await t.test(String(wanted), async (t) => {
       const second = { 'available/a': 'second', 'enabled/a': '-> ../available/a' };
@@ -167,7 +167,7 @@ test('a site that only one host has enabled is disabled, or enabled, and its fil
     });
 });
 
-test('of a link on both hosts, only the file that was compared is replaced', async (t) => {
+test('for a link that both hosts have, only the compared target file is replaced', async (t) => {
   const [first, second] = ['one', 'second'].map((text) => ({ 'to/a': `${text} a`, 'to/b': `${text} b` }));
   const links = (b: string) => ({ 'in/same': '-> ../to/a', 'in/other': `-> ../to/${b}` });
   const { at, lines, run, compare } = await pair(
@@ -184,7 +184,7 @@ test('of a link on both hosts, only the file that was compared is replaced', asy
   );
 });
 
-test("a directory gets either host's state, once, and is not removed with files in it", async (t) => {
+test("the commands for a directory apply either host's state once, and do not remove a directory that has files", async (t) => {
   const { at, run, choice, refuses, compare } = await pair(t, { [awkward]: 0o750, empty: 0o755 }, { [awkward]: 0o700 });
   const [mode, removal] = [choice(/ä as on mn2/), choice(/empty as on mn2/)];
   for (const { command } of [mode, removal]) await refuses('mn2', command, 'on the other host');
@@ -197,7 +197,7 @@ test("a directory gets either host's state, once, and is not removed with files 
   t.equal((await compare()).severity, 'ok');
 });
 
-test('what belongs to one host is not copied in either direction', async (t) => {
+test('no copy is advised for a host-specific file', async (t) => {
   const ofHost = ['ListenAddress 10.0.0.1:22', 'peer MN2.cluster', 'ServerName mn1-ib'];
   const cases = [
     ...ofHost.flatMap((text) => [
@@ -217,7 +217,7 @@ test('what belongs to one host is not copied in either direction', async (t) => 
   t.match(text, 'rsync', 'similar names and addresses do not count');
 });
 
-test('for a packaged file, the same version is advised, and a copy only if the hosts have that', async (t) => {
+test('for a packaged file, the advice is to install the same version, or to copy it if the versions are equal', async (t) => {
   for (const [versions, advice] of [
     [['1', '2'], /^(?!.*rsync).*install the same version of httpd on all nodes: mn1 has 1, and mn2 has 2/s],
     [['2', '2'], /^(?!.*same version).*rsync/s],
@@ -227,11 +227,11 @@ test('for a packaged file, the same version is advised, and a copy only if the h
     });
 });
 
-test('a name with a line end gets no command', async (t) => {
+test('no command is advised for a file name with a newline', async (t) => {
   t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 3, 1: /rename the files/ });
 });
 
-test('a verdict refers to check for the commands', async (t) => {
+test('the readiness result refers to xcatha-setup check for the commands', async (t) => {
   t.match((await pair(t, { a: '' }, {}, { isForTakeover: true })).lines, {
     length: 3,
     1: /xcatha-setup check gives the commands/,

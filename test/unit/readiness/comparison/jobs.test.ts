@@ -25,7 +25,7 @@ async function unguarded(t: Test, files: Record<string, string>): Promise<string
 const placesOf = (found: readonly string[]) => found.map((text) => text.replace(/;.*/, ''));
 const crontab = (commands: readonly string[]) => commands.map((command) => `0 3 * * * root ${command}\n`).join('');
 
-test('a cron line that needs the management node gets the line to use', async (t) => {
+test('a cron job that needs the management node is reported with a guarded replacement line', async (t) => {
   t.same(
     await unguarded(t, {
       '/etc/cron.d/site':
@@ -44,7 +44,7 @@ test('a cron line that needs the management node gets the line to use', async (t
   );
 });
 
-test('no argument is shown that may be a password', async (t) => {
+test('arguments that may be passwords are not shown', async (t) => {
   const commands = [
     ...['racadm -p hunter2', 'smbclient -U bob%hunter2', '/root/backup.sh admin hunter2', 'PGPASSWORD=hunter2 psql'],
     ...['mysqldump -phunter2', 'wget https://a:hunter2@b/c', "updatenode all -P 'join hunter2'", 'tabprune # hunter2'],
@@ -58,7 +58,7 @@ test('no argument is shown that may be a password', async (t) => {
   );
 });
 
-test('the test protects only what depends on its result', async (t) => {
+test('a command counts as guarded only if it depends on the result of the guard', async (t) => {
   const safe = [
     `${guard} || exit 0; cd /install; tabprune`,
     `if ${guard}; then tabprune; fi`,
@@ -73,7 +73,7 @@ test('the test protects only what depends on its result', async (t) => {
   t.equal((await unguarded(t, { '/etc/crontab': crontab(unsafe) })).length, unsafe.length);
 });
 
-test('a script is found however the job names it', async (t) => {
+test("a job's script is found by an absolute or relative path, through PATH, or behind a wrapper", async (t) => {
   const calls = [
     ...['~/bin/a', '$HOME/bin/a', 'bin/a', 'cd /srv/jobs && ./b', 'cd /srv/jobs; sh b', 'c', 'bash -l /srv/plain'],
     ...['flock -n /run/lock nice timeout 1h /srv/jobs/b', "su - -c '/srv/jobs/b'"],
@@ -90,7 +90,7 @@ test('a script is found however the job names it', async (t) => {
   ]);
 });
 
-test("a package's timer, and a path in a unit's environment, are found", async (t) => {
+test('a packaged timer whose unit has a shared path in its environment is reported', async (t) => {
   const found = await unguarded(t, {
     '/usr/lib/systemd/system/timers.target.wants/a.timer': '',
     '/usr/lib/systemd/system/a.service': '[Service]\nEnvironment=TO=/install/el9\nExecStart=/usr/bin/reposync -p $TO\n',
@@ -98,7 +98,7 @@ test("a package's timer, and a path in a unit's environment, are found", async (
   t.same(placesOf(found), ['a.timer uses /install']);
 });
 
-test('a job that one host lacks comes with its line, ready to paste', async (t) => {
+test('a job that one host lacks is reported with the crontab line to add', async (t) => {
   const first = await hostWith(t, 'mn1', { '/etc/crontab': crontab([`${guard} && tabprune`, 'fstrim /']) });
   const lines = remedyLines(jobFinding(pairOf(first, await hostWith(t, 'mn2', {}), 'mn1')).remedy);
   t.match(lines[1], /on mn2, add to \/etc\/crontab:$/);
@@ -108,7 +108,7 @@ test('a job that one host lacks comes with its line, ready to paste', async (t) 
   );
 });
 
-test("the site's scripts and enabled timers are searched", async (t) => {
+test("unguarded commands are found in the site's scripts and enabled timers", async (t) => {
   const timer = (name: string) => ({
     [`/etc/systemd/system/${name}.timer`]: '[Timer]\n',
     [`/etc/systemd/system/${name}.service`]: '[Service]\nExecStart=-/usr/bin/rsync \\\n repo::el9 /install/el9\n',
@@ -148,7 +148,7 @@ test('guarded jobs, backups, comments and similar names are not reported', async
   t.same(await unguarded(t, files), []);
 });
 
-test("a job that one host lacks is a warning if it is xCAT's, and otherwise a note", async (t) => {
+test('a job that one host lacks gives a warning if it uses xCAT, and otherwise a note', async (t) => {
   const compared = async (first, second) => {
     const pair = pairOf(await hostWith(t, 'mn1', first), await hostWith(t, 'mn2', second), 'mn1');
     const { severity, evidence } = jobFinding(pair);

@@ -58,7 +58,7 @@ test("a file in syslog-ng's conf.d that only one host has is a warning", async (
   ]);
 });
 
-test('an edit below /opt/xcat or of a service is a warning, and any other one a note', async (t) => {
+test("an edit below /opt/xcat or in a service's configuration gives a warning, and any other a note", async (t) => {
   const names =
     '/opt/xcat/share/compute.tmpl /etc/chrony.conf /etc/httpd/conf.d/a.conf /etc/sudoers /var/spool/cron/root';
   const first = { ...filled(names, 'edited'), '/etc/rsyslog.d/nodes.conf': 'rule', '/etc/exports': '/home *(rw)' };
@@ -68,7 +68,7 @@ test('an edit below /opt/xcat or of a service is a warning, and any other one a 
   ]);
 });
 
-test('two honest hosts have no difference', async (t) => {
+test('host-specific, generated and backup files are not reported as differences', async (t) => {
   const own = `/etc/hostname /etc/rc2.d/K01named /etc/machine-id /etc/hosts /etc/fstab /etc/shadow /etc/passwd- /etc/ssh/ssh_host_rsa_key /etc/resolv.conf
     /etc/NetworkManager/system-connections/eno1.nmconnection /etc/netplan/50-cloud-init.yaml /etc/lvm/backup/vg0 /etc/ld.so.cache
     /etc/xcat/site.sqlite /etc/dhcp/dhcpd.conf /etc/named.conf /opt/xcat/xcatinfo`;
@@ -78,7 +78,7 @@ test('two honest hosts have no difference', async (t) => {
   t.same(await reported(t, first, filled(own, 'two')), []);
 });
 
-test('a file that nothing owns, names or loads is only a note', async (t) => {
+test('a file that no package owns, no table names and no program loads gives only a note', async (t) => {
   // What xcatprobe, an upgrade of the rpms, xCAT's installation of the host, and an administrator leave.
   const left = `/opt/xcat/probe/subcmds/bin/switchprobe /opt/xcat/share/xcat/install/sles/sles /opt/xcat/xcatdsklspost
     /opt/xcat/xcatpostinit1 /opt/xcat/lib/perl/xCAT_plugin/dhcp.pm.20240101 /etc/httpd/conf/httpd.conf.20240101 /etc/httpd/conf/old.conf
@@ -95,7 +95,7 @@ test('a file that nothing owns, names or loads is only a note', async (t) => {
   t.same(await reported(t, one, two, { packaged: version }), ['ok: files that differ: /opt/xcat/xcatinstallpost']);
 });
 
-test('a file that a package owns, a table or an include names, or a program loads is a warning, and named once', async (t) => {
+test('a missing file that a package owns, a table or an include names, or a program loads gives one warning', async (t) => {
   const both = { [version]: '', '/etc/httpd/conf/httpd.conf': 'Include conf/extra/*.inc\nInclude conf.d/*.conf' };
   const given = {
     packaged: `${version} /opt/xcat/bin/lsdef /etc/httpd/conf/magic`,
@@ -111,13 +111,13 @@ test('a file that a package owns, a table or an include names, or a program load
   }
 });
 
-test("the tables' files below /opt/xcat are in the scope, with what they include", async (t) => {
+test("files below /opt/xcat that xCAT's tables name are compared, with their includes", async (t) => {
   const files = { '/opt/xcat/share/a.tmpl': '#INCLUDE:/opt/xcat/share/post#', '/opt/xcat/share/post': '' };
   const tables = { linuximage: [{ imagename: 'a', template: '/opt/xcat/share/a.tmpl' }] };
   t.same(await onHost(t, 'mn1', { files }, async () => namedOnHost(tables, '/shared')), Object.keys(files));
 });
 
-test('the same link to a file of one host is no difference, unless that has the accounts', async (t) => {
+test('identical links to a host-specific file are not reported, unless it is an account database', async (t) => {
   const linked = (targets: string[]) => {
     const [first, second] = ['one', 'two'].map((text) => filled(`${targets.join(' ')} /srv/image/etc/a`, text));
     const [onFirst, onSecond] = [targets[0], targets.at(-1)].map((target) => () => {
@@ -131,7 +131,7 @@ test('the same link to a file of one host is no difference, unless that has the 
     t.same(await linked(targets), ['warning: /srv/image/etc/a differs on mn2']);
 });
 
-test("root's configuration and keys and /usr/local are a note, and what root's programs record is not", async (t) => {
+test("differences in root's configuration, root's keys and /usr/local give a note, and history and caches are ignored", async (t) => {
   const noted =
     '/root/.bashrc /root/.ssh/config /root/.ssh/authorized_keys /root/bin/a /usr/local/sbin/b /root/.ssh/id_ed25519';
   for (const path of noted.split(' '))
@@ -141,7 +141,7 @@ test("root's configuration and keys and /usr/local are a note, and what root's p
   t.same(await reported(t, filled(used, 'one'), filled(used, 'two')), []);
 });
 
-test('a line of /etc/xcatha.ignore that matches nothing on either host is a note', async (t) => {
+test('a line of /etc/xcatha.ignore that matches nothing on either host gives a note', async (t) => {
   const lines = '/etc/only1 /etc/only2* /etc/typo etc/only1 net.ipv4.ip_forward /install/tmp xCAT'.split(' ');
   const ignore = { '/etc/xcatha.ignore': lines.join('\n') };
   t.same(await reported(t, { ...ignore, '/etc/only1': '' }, { '/etc/only2': '' }, { packaged: version }), [
@@ -149,7 +149,7 @@ test('a line of /etc/xcatha.ignore that matches nothing on either host is a note
   ]);
 });
 
-test('too many files in /etc cost only the note, and the limit names the tree that has them', async (t) => {
+test('too many files in /etc affect only the note on other files, and the message names the directory', async (t) => {
   const crowd = (directory: string) => () => {
     // Each name leads to the same file, which is quicker than making them.
     const { readdirSync, lstatSync } = fs;
@@ -171,7 +171,7 @@ test('too many files in /etc cost only the note, and the limit names the tree th
   t.same(await found('/opt/xcat/big', { '/etc/xcatha.ignore': '/opt/xcat/big' }), []);
 });
 
-test("comments and layout do not count in a service's configuration, but do in quotes and in templates", async (t) => {
+test("comments and whitespace are ignored in a service's configuration, but not in quotes or templates", async (t) => {
   const differs = async (path: string, one: string, two: string) =>
     (await reported(t, { [path]: one }, { [path]: two })).length > 0;
   t.notOk(await differs('/etc/ssh/sshd_config', '# ours\n\n  Port \t22\r\n', 'Port 22'));
@@ -180,7 +180,7 @@ test("comments and layout do not count in a service's configuration, but do in q
   t.ok(await differs('/opt/xcat/a.tmpl', '#INCLUDE:one#', '#INCLUDE:two#'));
 });
 
-test("each program's own comments do not count", async (t) => {
+test('comments are ignored in the syntax of each program', async (t) => {
   const same = {
     '/etc/chrony.conf': '! a\n; b\n% c\nallow',
     '/etc/rsyslog.d/a.conf': 'allow   # "why',
@@ -195,7 +195,7 @@ test("each program's own comments do not count", async (t) => {
   t.match(await reported(t, one, two), [/httpd.conf differs on mn2, \/etc\/rsyslog.conf differs/]);
 });
 
-test("what a service's configuration includes is compared, wherever it is", async (t) => {
+test("files that a service's configuration includes are compared in any directory", async (t) => {
   const both = {
     '/etc/httpd/conf/httpd.conf': 'IncludeOptional sites-enabled/*.conf\n# Include /srv/unused.conf\n',
     '/etc/httpd/sites-enabled/a.conf':
@@ -210,7 +210,7 @@ test("what a service's configuration includes is compared, wherever it is", asyn
   ]);
 });
 
-test("a site's drop-in for a service is a warning, and that of the set-up is not", async (t) => {
+test("a site's drop-in that one host lacks gives a warning, but the set-up's drop-in does not", async (t) => {
   const first = filled(
     '/etc/systemd/system/xcatd.service.d/limits.conf /etc/systemd/system/named.service.d/xcat.conf',
     'x',
@@ -218,7 +218,7 @@ test("a site's drop-in for a service is a warning, and that of the set-up is not
   t.same(await reported(t, first, {}), ['warning: /etc/systemd/system/xcatd.service.d/limits.conf is missing on mn2']);
 });
 
-test("a directory's mode counts, and an empty directory only as a synclist's source", async (t) => {
+test("directory modes are compared, and empty directories only in a synclist's source", async (t) => {
   const files = filled('/opt/xcat/share/a /srv/sync/a', 'x');
   const onFirst = () => {
     for (const path of ['/opt/xcat/empty', '/srv/sync/empty']) fs.mkdirSync(path);
@@ -240,7 +240,7 @@ test("a directory's mode counts, and an empty directory only as a synclist's sou
   );
 });
 
-test('a source that leads to other storage must do so on both hosts', async (t) => {
+test('a synclist source that links to shared storage on only one host gives a warning', async (t) => {
   const link = () => fs.symlinkSync('/install/motd', '/srv/motd');
   const files = { '/srv/a': '' };
   const given = { sources: ['/srv/motd'], onFirst: link };
@@ -248,7 +248,7 @@ test('a source that leads to other storage must do so on both hosts', async (t) 
   t.same(await reported(t, files, files, { ...given, onSecond: link }), []);
 });
 
-test('a source on a file system that the cluster mounts is not compared', async (t) => {
+test('a synclist source on a file system that the cluster mounts is not compared', async (t) => {
   const first = filled('/srv/data/a /srv/data2/a', 'x');
   t.same(await reported(t, first, {}, { sources: Object.keys(first), mounted: ['/srv/data'] }), [
     'warning: /srv/data2/a is missing on mn2',
@@ -259,7 +259,7 @@ test('a source on a file system that the cluster mounts is not compared', async 
   t.same(clusterMountPoints(await parseCib(`<cib><configuration>${resources}</configuration><status/></cib>`)), ['/a']);
 });
 
-test("a site's certificate is compared like its key, and the stock ones are not", async (t) => {
+test("a site's TLS certificate and key are compared, but the distribution's default ones are not", async (t) => {
   const names = ['site', 'ssl-cert-snakeoil'].flatMap((name) => [
     `/etc/ssl/certs/${name}.pem`,
     `/etc/ssl/private/${name}.key`,
@@ -272,7 +272,7 @@ test("a site's certificate is compared like its key, and the stock ones are not"
   );
 });
 
-test('odd names are compared and shown safely, and a file above the limit is counted', async (t) => {
+test('unusual file names are compared and quoted, and a file above the size limit is compared by size', async (t) => {
   t.same(await reported(t, { '/opt/xcat/a\nb': '', '/opt/xcat/rh-/c': '' }, {}, { named: ['/opt/xcat'] }), [
     'warning: "/opt/xcat/a\\nb" is missing on mn2, /opt/xcat/rh-/c is missing on mn2',
   ]);
@@ -282,7 +282,7 @@ test('odd names are compared and shown safely, and a file above the limit is cou
   t.equal(found.filter(({ evidence }) => evidence.endsWith(', 1 above 64 MiB only by size')).length, 1);
 });
 
-test('a time configuration is exempt only while the active node has that of makentp', async (t) => {
+test('the NTP configuration is not compared while the active node has the one from makentp', async (t) => {
   const [ofMakentp, own] = ['# This file is generated by xCAT\nallow', 'pool a'].map((text) => ({
     '/etc/chrony.conf': text,
   }));
@@ -290,7 +290,7 @@ test('a time configuration is exempt only while the active node has that of make
   t.same(await reported(t, own, ofMakentp), ['warning: /etc/chrony.conf differs on mn2']);
 });
 
-test('/etc/xcatha.ignore may have comments, CRLF and a final slash', async (t) => {
+test('/etc/xcatha.ignore may have comments, CRLF and trailing slashes', async (t) => {
   const first = filled('/etc/rsyslog.d/a.conf /opt/xcat/ours/b /opt/xcat/ours2', 'x');
   const second = {
     '/etc/xcatha.ignore': '\uFEFF# intended\r\n\r\n /etc/rsyslog.d/*.conf  # why\r\n/opt/xcat/ours/\r\n',
@@ -298,7 +298,7 @@ test('/etc/xcatha.ignore may have comments, CRLF and a final slash', async (t) =
   t.same(await reported(t, first, second), ['ok: files only on mn1: /opt/xcat/ours2']);
 });
 
-test('a round in which nothing has changed reads no file, and does not ask the package manager', async (t) => {
+test('a run without changes reads no file, and does not query the package manager', async (t) => {
   const files = {
     ...filled('/etc/chrony.conf /etc/crontab /etc/exports /opt/xcat/a /usr/bin/rpm /var/lib/rpm/Packages', 'x'),
   };
@@ -322,7 +322,7 @@ test('a round in which nothing has changed reads no file, and does not ask the p
   });
 });
 
-test('the networks are those of the table, and the routes that the management node is to have', async (t) => {
+test('the networks to compare come from the networks table and site.mnroutenames', async (t) => {
   const networks = [
     { net: '10.1.0.0', mask: '255.255.0.0' },
     { net: 'fd00::/64', mask: '/64' },

@@ -24,7 +24,7 @@ function passiveNode(t: Test) {
   return (slice = minute()) => searchOwnCopy({ since: { '/install': since }, isIgnored: () => false, slice }, minute());
 }
 
-test('a write is reported until the file is gone, also if it keeps an old mtime', async (t) => {
+test('a write on the passive node is reported until the file is deleted, even with an old mtime', async (t) => {
   const search = passiveNode(t);
   t.same(await search(), { files: [], count: 0, isSearched: true, gap: undefined });
   mkdirSync('/install/new');
@@ -37,7 +37,7 @@ test('a write is reported until the file is gone, also if it keeps an old mtime'
   t.same((await search()).files, ['/install/a/old']);
 });
 
-test("what xCAT's packages write, and a new mode, are not reported", async (t) => {
+test("files from xCAT's packages, and mode changes, are not reported", async (t) => {
   const search = passiveNode(t);
   writeFileSync('/install/postscripts/syslog', '');
   writeFileSync('/install/postscripts/_ssh/authorized_keys', '');
@@ -45,7 +45,7 @@ test("what xCAT's packages write, and a new mode, are not reported", async (t) =
   t.equal((await search()).count, 0);
 });
 
-test('a search without time continues in the next runs, and says when it is complete', async (t) => {
+test('a search that reaches its deadline resumes in later runs, and reports when it is complete', async (t) => {
   const search = passiveNode(t);
   writeFileSync('/install/a/new', '');
   const runs = [];
@@ -54,20 +54,20 @@ test('a search without time continues in the next runs, and says when it is comp
   t.same(runs.at(-1).files, ['/install/a/new']);
 });
 
-test('a write near the top is found without waiting for the next pass', async (t) => {
+test('a new file in the top directory is found while a search is still in progress', async (t) => {
   const search = passiveNode(t);
   await search(Deadline.in(0));
   writeFileSync('/install/new.iso', '');
   t.match(await search(Deadline.in(0)), { files: ['/install/new.iso'], isSearched: false });
 });
 
-test('nothing is searched while the shared data is attached', async (t) => {
+test('no search runs while the shared data is attached', async (t) => {
   const search = passiveNode(t);
   rememberAttached('xcat-shareddata', { directory: '/shared', attachments: [] });
   t.equal(await search(), undefined);
 });
 
-test('a finding outlasts a later set-up and a reboot', async (t) => {
+test('a file that was found is still reported after a later set-up and a reboot', async (t) => {
   const search = passiveNode(t);
   writeFileSync('/install/a/new', '');
   await search();

@@ -35,7 +35,7 @@ function withFiles(count: number, nameOf: (at: number) => string) {
   return listing({}, { synclists: Object.fromEntries(files) });
 }
 
-test("50,000 files travel whole, in attributes below Pacemaker's limit", async (t) => {
+test("a listing of 50,000 files is published completely, in attributes below Pacemaker's size limit", async (t) => {
   const sent = withFiles(50_000, (at) => `/srv/sync/${at >> 6}/${randomBytes(4).toString('hex')}.conf`);
   const values = await published(t, sent);
   t.ok([...values.values()].every((byNode) => byNode.get('mn1').length <= 60_000));
@@ -45,7 +45,7 @@ test("50,000 files travel whole, in attributes below Pacemaker's limit", async (
   );
 });
 
-test('a listing that is too long says which files it leaves out', async (t) => {
+test('a listing above the size limit reports which section it omits', async (t) => {
   await published(
     t,
     withFiles(10_000, () => `/${randomBytes(150).toString('hex')}`),
@@ -55,7 +55,7 @@ test('a listing that is too long says which files it leaves out', async (t) => {
   t.same(received.sections.xcat, listing().sections.xcat);
 });
 
-test('a listing that is too long leaves out the notes first', async (t) => {
+test('a listing above the size limit first omits the files that give only notes', async (t) => {
   const [{ synclists }, { synclists: other }] = [6000, 5000].map(
     (count) => withFiles(count, () => `/${randomBytes(150).toString('hex')}`).sections,
   );
@@ -64,7 +64,7 @@ test('a listing that is too long leaves out the notes first', async (t) => {
   t.same([received.sections.synclists.gap, received.sections.other.files], [undefined, {}]);
 });
 
-test("a host does not list what the other host's ignore file names, for as long as it does", async (t) => {
+test("a host omits the files that the other host's ignore file names, until that line is removed", async (t) => {
   const { on } = attributeStore();
   const files = { ...setUp, ...authkey, '/etc/big/a': '' };
   const ignoreOnFirst = (ignored: string[]) =>
@@ -90,7 +90,7 @@ test("a host does not list what the other host's ignore file names, for as long 
   t.equal(await isListed(), true);
 });
 
-test('without the key a report cannot be read, and a changed one is not believed', async (t) => {
+test('a report cannot be read with another key, and a modified one is rejected as damaged', async (t) => {
   const values = await published(t, listing());
   t.same(await readPeers(cluster, Buffer.alloc(32, 2), minute()), [{ node: 'mn1', obstacle: 'other-key' }]);
   const page = values.get('xcatha-listing-0');
@@ -100,7 +100,7 @@ test('without the key a report cannot be read, and a changed one is not believed
   t.same(await readPeers(cluster, key, minute()), [{ node: 'mn1', obstacle: 'damaged' }]);
 });
 
-test("an earlier release's report is recognised, and this node withdraws its own", async (t) => {
+test("an earlier release's report is recognised, and this node clears its own attribute in that format", async (t) => {
   const { values, on } = attributeStore();
   values.set('xcatha-compare', new Map(Object.entries({ mn1: 'digests', mn2: 'digests' })));
   machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn2'), ip: () => '[]' } });
@@ -109,7 +109,7 @@ test("an earlier release's report is recognised, and this node withdraws its own
   t.same(await readPeers(cluster, currentKey(), minute()), [{ node: 'mn1', obstacle: 'other-release' }]);
 });
 
-test('the timer publishes only a change, and meets a demand at once', async (t) => {
+test('the timer publishes the listing only when it has changed, and at once on request', async (t) => {
   const { values, on } = attributeStore();
   machine(t, { files: { ...setUp, ...authkey }, programs: { attrd_updater: on('mn1'), ip: () => '[]' } });
   const texts = () => ['xcatha-listing', 'xcatha-listing-0'].map((name) => values.get(name).get('mn1'));
@@ -139,7 +139,7 @@ async function planWith(t: Test, secret: object) {
   );
 }
 
-test("the second host's plan has the differences, with corosync's key or with the shared data", async (t) => {
+test("the second host's plan shows the differences if corosync's key or the shared data is available", async (t) => {
   for (const secret of [authkey, { '/shared/etc/xcat/ca/private/ca-key.pem': 'of xCAT' }])
     t.match(await planWith(t, secret), {
       warnings: [/^\/etc\/rsyslog\.conf is missing on mn2\n.* on mn1:\n +if .* rsync .* fi\n/s],
@@ -147,7 +147,7 @@ test("the second host's plan has the differences, with corosync's key or with th
     });
 });
 
-test('with neither, nothing is published, and the plan says how to get a key', async (t) => {
+test("without corosync's key and the shared data, the hosts are not compared, and the plan advises corosync-keygen", async (t) => {
   t.match(await planWith(t, {}), {
     warnings: { length: 0 },
     notes: [/^the hosts are not compared: .* corosync-keygen/],

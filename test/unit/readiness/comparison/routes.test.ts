@@ -43,7 +43,7 @@ test('a network that only the passive node is in is a warning, and leaves that n
   t.match(judged([], [link('10.148.0.0/16')], { isForTakeover: false }), { remedy: 'connect mn1 to 10.148.0.0/16' });
 });
 
-test('hosts that both reach the addresses agree, by whichever way', async (t) => {
+test('different routes are not reported if both hosts reach the managed addresses', async (t) => {
   for (const [what, active, passive, options] of [
     ['other prefixes', [link('10.148.0.0/16')], [link('10.148.0.0/23')]],
     ['other gateways', [gateway('10.1.1.1', '10.148.0.0/16')], [gateway('10.2.2.2', '10.148.0.0/16')]],
@@ -57,7 +57,7 @@ test('hosts that both reach the addresses agree, by whichever way', async (t) =>
     t.equal(judged(active, passive, { isForTakeover: false, ...options }).severity, 'ok', what);
 });
 
-test('a network is neither reported twice, nor if the site intends the difference', async (t) => {
+test('a network is reported only once, and not at all if the ignore file names it', async (t) => {
   const networks = ['10.148.0.0/23'];
   const only = (options) => judged([link('10.148.0.0/16')], [], options);
   t.equal(only({ networks }).evidence, '10.148.0.0/23 has no route on mn2 and is connected on mn1');

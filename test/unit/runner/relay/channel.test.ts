@@ -50,7 +50,7 @@ function cluster(t: Test) {
   return { ...channel, send, properties, attributes, written };
 }
 
-test('only the asking process can read the answer, and nothing stays in the cluster', async (t) => {
+test('only the requesting process can decrypt the reply, and nothing stays in the CIB', async (t) => {
   const { send, serveRequests, properties, written } = cluster(t);
   const { answered } = await send({ name: 'look' });
   await serveRequests(async (node: string, request: object) => ({ node, request, key: 'private' }));
@@ -60,20 +60,20 @@ test('only the asking process can read the answer, and nothing stays in the clus
   for (const part of written[1].split('.').slice(1)) t.throws(() => inflateSync(Buffer.from(part, 'base64url')));
 });
 
-test('an error on the active node reaches the asking one', async (t) => {
+test('an error on the active node is passed to the requesting node', async (t) => {
   const { send, serveRequests } = cluster(t);
   const refused = t.rejects((await send({})).answered, /^on the active node: disk full$/);
   await serveRequests(() => Promise.reject(new Error('disk full')));
   await refused;
 });
 
-test('without an answer the request is withdrawn', async (t) => {
+test('a request that gets no reply is removed from the CIB', async (t) => {
   const { sendRequest, properties } = cluster(t);
   await t.rejects(sendRequest('mn2', {}), /no answer from the active node/);
   t.equal(properties.size, 0);
 });
 
-test('a request in the node attribute, which no ACL protects, only gets the advice to upgrade', async (t) => {
+test('a request in the node attribute, which no ACL protects, is refused with the advice to upgrade', async (t) => {
   const { serveRequests, attributes } = cluster(t);
   const keys = newKeys();
   attributes.set('mn2', messageText('request', [keys.getPublicKey(), pack({ name: 'look', details: {} })]));

@@ -22,7 +22,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
   t.equal(attempts, 3, 'retries stop after a success');
 });
 
-test('the holders of the disk are published when they change', async (t) => {
+test("the processes that block the disk's unmount are published when the list changes", async (t) => {
   const rounds = [[], [], ['sleep (700)'], ['sleep (700)'], []];
   const published: unknown[] = [];
   const { trackDiskHolders } = t.mockRequire(`${lib}/services/clients/client-tracker`, {

@@ -14,7 +14,7 @@ tap.test("a rejection has the file and line of each checker's first error", asyn
   t.match(verdict(1, "Can't open /etc/b: No such file or directory"), { file: '/etc/main', line: undefined });
 });
 
-tap.test('a checker that did not finish or could not read the file gives no verdict', async (t) => {
+tap.test('a configuration check that did not finish or could not read the file gives no result', async (t) => {
   t.equal(verdict(0, ''), 'accepted');
   t.equal(verdict(undefined, ''), 'unknown');
   t.equal(verdict(1, 'Syntax check failed with: Unable to open file /etc/main'), 'unknown');

@@ -4,7 +4,7 @@ import { test } from 'tap';
 import { roleFiles } from '../../../../lib/services/data/role-files';
 import { sourceTree } from '../../support';
 
-test('xcatha-carry.path watches the files of the table, and no others', async (t) => {
+test('xcatha-carry.path watches exactly the files of the saved state', async (t) => {
   const unit = readFileSync(join(sourceTree, 'packaging/units/xcatha-carry.path'), 'utf8');
   const inUnit = [...unit.matchAll(/^PathChanged=(.*)$/gm)].map(([, path]) => path);
   const inTable = roleFiles.flatMap(({ paths = [], watched = paths }) => watched);

@@ -34,7 +34,7 @@ test("a package's default configuration counts as unused", async (t) => {
 });
 
 test('a hand-written configuration is carried over only if it can serve the management node', async (t) => {
-  await t.test("with the cluster's zone or a subnet", async (t) => {
+  await t.test("a configuration with the cluster's zone or a subnet counts as serving", async (t) => {
     const files = {
       '/etc/bind/named.conf': 'include "/etc/bind/zones/*.conf";',
       '/etc/bind/zones/a.conf': 'view "in" {\r\n  zone "XL.test." IN {\r\n type primary; };\r\n};',
@@ -45,7 +45,7 @@ test('a hand-written configuration is carried over only if it can serve the mana
     };
     t.same(states(t, files), ['serving', 'serving', 'serving']);
   });
-  await t.test("without the cluster's zone or a subnet", async (t) => {
+  await t.test("a configuration without the cluster's zone or a subnet does not count as serving", async (t) => {
     const files = { '/etc/bind/named.conf': 'zone "lab.test" { };', '/etc/dhcp/dhcpd.conf': 'host printer { }' };
     t.same(states(t, files), ['edited', 'edited', 'unused']);
   });

@@ -106,7 +106,7 @@ test('a bridge with a further virtual address is served only if its network has 
   t.equal(interfacesFor(tables({}, {}, { dynamicrange: '10.1.0.200-10.1.0.220' }), both), 'eth0,br1');
 });
 
-test('mgtifname becomes the alias that xcatprobe finds, after Kea has been told its interfaces', async (t) => {
+test('mgtifname is set to the alias that xcatprobe finds, and for Kea site.dhcpinterfaces is set first', async (t) => {
   const placement = pair('eth0 eth1', 'eth0 eth1');
   t.same(texts(wrongInterfaces(tables(), placement)), ['main mgtifname=eth0:0']);
   t.same(texts(wrongInterfaces(tables({ dhcpbackend: 'Kea' }), placement)), [
@@ -129,7 +129,7 @@ test("xcatprobe mistakes the host's address for the virtual address if it begins
   t.equal(probedInterface('', address), 'eth0:0', 'before the address is up');
 });
 
-test('<xcatmaster> as gateway becomes the virtual address of its network, where it can only mean this host', async (t) => {
+test("a gateway of <xcatmaster> becomes its network's virtual address if this host forwards and has no service nodes", async (t) => {
   const open = { gateway: '<xcatmaster>' };
   const placement = pair('eth0 eth1', 'eth0 eth1');
   t.same(texts(wrongGateways(tables({}, open, open), placement)), [`main gateway=${vip}`]);

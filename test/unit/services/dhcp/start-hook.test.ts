@@ -22,7 +22,7 @@ async function afterHook(t: Test, whileChecking: (path: string) => void): Promis
   return readFileSync(path, 'utf8');
 }
 
-test('the hook corrects a file that nobody else writes', async (t) => {
+test('the hook corrects the DHCP configuration if there is no concurrent write', async (t) => {
   t.match(await afterHook(t, () => {}), /next-server 10\.0\.0\.100;.*old\.test/s);
 });
 

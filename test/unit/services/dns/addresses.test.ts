@@ -75,7 +75,7 @@ test('the correction is idempotent, and is undone when there are no virtual addr
   t.equal(corrected(once, []), text);
 });
 
-test('a list has a virtual address only once', async (t) => {
+test('duplicates of the virtual address are removed from a listen-on list', async (t) => {
   const listening = (list: string) => corrected(`listen-on {${list} };`, virtual, []);
   t.equal(
     listening(' 10.0.0.100; /* xcatha */ 10.0.0.100; 10.0.0.1; 10.0.0.100;'),

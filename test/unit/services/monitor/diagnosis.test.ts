@@ -90,7 +90,7 @@ const isAtWork = (facts: ServiceFacts) => atWork.includes(problemOf(facts)?.id) 
 const troubled = (services: readonly ServiceFacts[]) => services.filter((one) => one.isCritical && problemOf(one));
 
 rule(
-  'healthy needs an answer: a loss, or a request that failed or was skipped, never gives 0',
+  'a lost process, or a request that failed or was skipped, never gives 0',
   ({ services }) => services.some(({ loss, request }) => loss || (request !== undefined && request !== 'answered')),
   ({ code, id, reason }) => code !== 0 && id && reason,
 );
@@ -104,20 +104,20 @@ rule(
 );
 
 rule(
-  'staying needs evidence: a critical service without any fails the monitor, whatever else is reported',
+  'a critical service that fails without a known shared cause fails the monitor, whatever else is reported',
   ({ services }) => troubled(services).some((one) => !hasEvidence(one) && !isAtWork(one)),
   ({ code }) => code === 1,
 );
 
 rule(
-  'work is not killed, and neither is a service that would do no better on the other node',
+  'a service that makes progress, or would also fail on the other node, only degrades the monitor',
   ({ services }) =>
     troubled(services).length > 0 && troubled(services).every((one) => isAtWork(one) || hasEvidence(one)),
   ({ code }) => code === 190,
 );
 
 rule(
-  'a standstill ends: after five minutes a restart excuses nothing',
+  'a stalled service fails the monitor once its restart has lasted five minutes',
   ({ services }) =>
     troubled(services).some(
       (one) => one.restartSeconds >= 300 && standstills.includes(problemOf(one).id) && !hasEvidence(one),
@@ -126,20 +126,20 @@ rule(
 );
 
 rule(
-  'no limit applies to a lock or a silent database, and the reason is theirs',
+  "a wait for a locked or unresponsive database degrades without a time limit, with the database's reason",
   ({ services }) => services.length === 1 && waitsForDatabase(services[0]),
   ({ code, services, reason }) => code === 190 && reason.includes(services[0].databaseWait.message),
 );
 
 rule(
-  'the database excuses neither a lost process nor the wrong data',
+  'a lost process or wrong-data is never attributed to a wait for the database',
   ({ services }) =>
     troubled(services).some((one) => one.databaseWait && (one.loss || problemOf(one).id === 'wrong-data')),
   ({ services }) => services.every((one) => !decide(one)?.row.ids.includes('db-locked') || waitsForDatabase(one)),
 );
 
 rule(
-  'storage that waits fails no service, and is named',
+  'a storage pause only degrades the monitor, and is given as the reason',
   ({ services: [one, ...others] }) =>
     others.length === 0 && problemOf(one)?.id === 'storage-waits' && !one.databaseWait,
   ({ code, reason }) => code === 190 && reason.includes('about storage-waits'),
@@ -164,7 +164,7 @@ rule(
   ({ code, id }) => exitReasons[id].onlyDegrades === (code === 190),
 );
 
-test('every row is reached, and gives exactly the exit reasons that it names', async (t) => {
+test('every row of the decision table is reachable, and gives exactly its listed exit reasons', async (t) => {
   const diagnoses = cases.flatMap(({ services }) => services.flatMap((one) => decide(one) ?? []));
   for (const row of serviceTable) {
     const given = [...new Set(diagnoses.filter((diagnosis) => diagnosis.row === row).map(({ id }) => id))];
@@ -173,7 +173,7 @@ test('every row is reached, and gives exactly the exit reasons that it names', a
   }
 });
 
-test('docs/design.md shows the same tables', async (t) => {
+test('docs/design.md shows the same decision tables as the code', async (t) => {
   const page = readFileSync(join(sourceTree, 'docs/design.md'), 'utf8');
   const shown = page.split('\n').filter((line) => /^\| .* \| (1|190) \| .* \|$/.test(line));
   const rows = [...serviceTable, ...resourceTable].map(({ when, result, ids }) => {

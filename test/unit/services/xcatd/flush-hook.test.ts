@@ -67,7 +67,7 @@ test('makedns -n is marked from before it deletes the zones until its result is 
   }
 });
 
-test('the mark stays only if makedns -n has deleted the zones and has not completed', async (t) => {
+test('the marker file stays only if makedns -n has deleted the zones and has not completed', async (t) => {
   const earlier = `open(my $mark, '>', "$ENV{TABLES}/.xcatha-makedns")`;
   for (const [what, command, args, plugin, expected] of [
     ['killed', 'makedns', '-n', `${stop}; kill TERM => $$`, 'marked'],

@@ -26,7 +26,7 @@ test('xcatd does not wait for other TFTP servers while xcatha-tftp runs', async 
   t.equal(xcatd(t, 0), 'started pipe');
 });
 
-test('xcatd frees the port as usual if TFTP is left to it', async (t) => {
+test('xcatd stops other TFTP servers as usual if xcatha-tftp does not run', async (t) => {
   t.equal(xcatd(t, 3), 'stopped started pipe');
 });
 
@@ -34,6 +34,6 @@ test('a plugin without that function is left alone', async (t) => {
   t.equal(xcatd(t, 0, 'package xCAT_plugin::AAsn; sub init { print "started" } 1;'), 'started pipe');
 });
 
-test('a plugin that does not load is left to xcatd', async (t) => {
+test('the hook skips a plugin that fails to load', async (t) => {
   t.equal(xcatd(t, 0, 'die'), 'skipped pipe');
 });

@@ -65,7 +65,7 @@ test('valid requests are carried out, also with the fields of a later release', 
   await t.resolves(handleRequest('mn2', { name: 'forget', details: { nodes: ['mn0'] } }));
 });
 
-test("the active node's view is checked, and may hold the records of every release", async (t) => {
+test("the active node's reply is validated, and the records of every release are accepted", async (t) => {
   const { viewShape } = await import('../../../../lib/runner/relay/protocol.js');
   for (const release of releases) {
     const stored = (name: string) =>

@@ -29,7 +29,7 @@ async function retirement(t: Test, request: object) {
   return { request, options: given, journal, cluster, isActive: true, addresses: [{ ip: '10.1.0.100' }] };
 }
 
-test('only values that the pair neither has nor had are refused', async (t) => {
+test('a path, unit or address to retire is refused only if the pair has never had it', async (t) => {
   const context = await retirement(t, {
     shares: ['/srv/old', '/srv/typo'],
     units: ['munge', 'slurmctld', 'typo'],

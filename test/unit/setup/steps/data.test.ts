@@ -51,7 +51,7 @@ test('a joining node is refused at once if one of its paths cannot be attached',
   t.match(await found('own'), { state: 'done' });
 });
 
-test('an xcatd on the local data stops a continued set-up, but not a restore, whose tables come from elsewhere', async (t) => {
+test('an xcatd that runs on the local data blocks a resumed set-up, but not a resumed restore', async (t) => {
   machine(t, { units: { xcatd: { processes: ['xcatd: SSL listener'] } } });
   await startUnit('xcatd', Deadline.in(60_000));
   const context = sampleContext('/var/lib/xcatha/journal.json');
@@ -61,7 +61,7 @@ test('an xcatd on the local data stops a continued set-up, but not a restore, wh
   t.match(await data.check({ ...context, options: { ...context.options, restore } }), { state: 'done' });
 });
 
-test('a run of release e528c78, which had no first copy, gets one unless its data is being moved into place', async (t) => {
+test('a resumed run of release e528c78 makes the preliminary copy, unless its data is already being moved into place', async (t) => {
   const top = t.testdir({ install: { file: 'x' }, shared: {} });
   const [directory, path] = [join(top, 'shared'), join(top, 'install')];
   const attachments = [{ path, source: directory + path }];

@@ -70,7 +70,7 @@ const cases: readonly [title: string, before: string, after: string, shared: Fil
 ];
 
 for (const [title, before, after, shared, kept] of cases) {
-  test(`between the last pass and the switch: ${title}`, async (t) => {
+  test(`changes between the final copy and the switch to the shared data are merged: ${title}`, async (t) => {
     const node = await firstNode(t);
     node.job(before);
     await node.attach(after);
@@ -79,7 +79,7 @@ for (const [title, before, after, shared, kept] of cases) {
   });
 }
 
-test('a late chmod is applied to the copy', async (t) => {
+test('a chmod after the final copy is applied to the shared copy', async (t) => {
   const node = await firstNode(t);
   node.job('chmod 750 file');
   await node.attach();
@@ -105,7 +105,7 @@ const turns: readonly [title: string, scripts: string[], kept: string][] = [
 ];
 
 for (const [title, scripts, kept] of turns) {
-  test(`an edit wins over ${title}`, async (t) => {
+  test(`in a merge conflict, an edit takes precedence over ${title}`, async (t) => {
     const node = await firstNode(t);
     for (const [turn, script] of scripts.entries()) node.shell(script, turn % 2 === 0 ? node.source : node.path);
     await node.attach();
@@ -114,7 +114,7 @@ for (const [title, scripts, kept] of turns) {
   });
 }
 
-test('a deleted file stays in the copy, and is named', async (t) => {
+test('a file deleted after the final copy stays in the shared copy, with a warning', async (t) => {
   const node = await firstNode(t);
   node.job('rm file');
   await node.attach();
@@ -139,7 +139,7 @@ test('nothing is written through a link that has replaced a directory in the cop
   t.strictSame([filesIn(join(node.source, '../outside')), node.kept()], [{ one: 'one' }, [{ 'images/new': 'new' }]]);
 });
 
-test('writes before the first start are collected, and a version that they replace is kept', async (t) => {
+test('writes before the first start are merged, and an overwritten version is backed up', async (t) => {
   const node = await firstNode(t);
   await node.attach('printf trial >other');
   node.detach();
@@ -153,7 +153,7 @@ test('writes before the first start are collected, and a version that they repla
   t.strictSame(listedSides(), []);
 });
 
-test('a download that is open across the switch is waited for, and arrives whole', async (t) => {
+test('a download that is open during the switch is waited for, and copied completely', async (t) => {
   const node = await firstNode(t);
   const { finish } = await startWriter(t, node.top, 'exec 3>install/iso; printf 1 >&3', 'printf 2345 >&3');
   await node.attach();
@@ -161,7 +161,7 @@ test('a download that is open across the switch is waited for, and arrives whole
   t.strictSame([filesIn(node.source), node.warnings], [{ ...copied, iso: '12345' }, []]);
 });
 
-test('a job that stays in the covered directory is named, and a later run collects its files', async (t) => {
+test('a job that keeps using the hidden local directory is reported, and a later run merges its files', async (t) => {
   const node = await firstNode(t);
   withoutWaiting(t);
   const { pid, finish } = await startWriter(t, node.path, ':', 'printf new >new');
@@ -181,7 +181,7 @@ function runTimer(t: Test, directory: string, activeNode: string | undefined): P
   return reportLateFiles(() => {});
 }
 
-test('files written while the group waits for the last node are reported, and collected once this node is active', async (t) => {
+test('files written while the group waits for the last node are reported, and merged once this node is active', async (t) => {
   const node = await firstNode(t);
   await runTimer(t, node.directory, undefined);
   node.job('printf new >new');
@@ -200,7 +200,7 @@ test('the file listings are deleted if nothing was written before the group star
   t.strictSame(listedSides(), []);
 });
 
-test("a rollback brings back what was written to the copy, except the set-up's own corrections", async (t) => {
+test("a rollback copies back the writes to the shared copy, except the set-up's own corrections", async (t) => {
   const node = await firstNode(t);
   node.job('printf early >early');
   await node.attach('printf new >new; printf edited >file; printf vip >other');
@@ -210,7 +210,7 @@ test("a rollback brings back what was written to the copy, except the set-up's o
   t.strictSame([filesIn(node.path), node.warnings], [{ ...copied, early: 'early', new: 'new', file: 'edited' }, []]);
 });
 
-test('data that is copied back to the local disk gets the late writes of both sides, and no outdated content', async (t) => {
+test('copying data back to the local disk merges the later writes of both sides, and no outdated content', async (t) => {
   const node = await firstNode(t);
   node.shell('printf current >"$source/file"; cp -a "$source" install.xcatha-incoming; printf a >"$source/a"');
   node.job('printf b >b; printf er >>file');
@@ -219,7 +219,7 @@ test('data that is copied back to the local disk gets the late writes of both si
   t.strictSame(filesIn(`${node.path}.xcatha-kept`), { file: 'older' });
 });
 
-test('the database is never merged, not even a part of it in a share', async (t) => {
+test('database files are never merged, even if they are below a --share path', async (t) => {
   t.capture(require('../../../../lib/database/outside-files'), 'filesOutside', async () => [{ path: '/srv/db/wal' }]);
   const shares = ['/srv/db', '/srv/jobs', '/var/log/xcat'];
   const attachments = ['/install', '/etc/xcat', ...shares].map((path) => ({ path, source: `/shared${path}` }));

@@ -4,9 +4,9 @@ import { startWriter, switchedPath, withoutWaiting } from './support';
 
 for (const [title, script, place] of [
   ['a download', 'exec 3>install/iso', '/iso'],
-  ['a shell inside', 'cd install', ''],
+  ['a shell whose working directory is in the path', 'cd install', ''],
 ] as const) {
-  test(`${title} is refused by the plan, and waited for by the run`, async (t) => {
+  test(`${title} makes the plan refuse the switch, and the run wait`, async (t) => {
     const { top, path, io } = switchedPath(t);
     withoutWaiting(t);
     const { pid, finish } = await startWriter(t, top, script);

@@ -31,7 +31,7 @@ test("the active node's host name, other servers and expressions stay", async (t
     t.strictSame(corrected({ cn1: server }), [], server);
 });
 
-test("a row that overrides a group's server still does so", async (t) => {
+test('a corrected row still overrides the console server of its group', async (t) => {
   const servers = { cn1: 'mn1', cn2: 'mn1', cn3: vip, own: 'mn1', rack: 'sn1', named: 'xcatmn' };
   t.strictSame(corrected(servers, { cn1: 'all,own,rack', cn2: 'own', cn3: 'named,rack', cn4: 'rack,own' }), [
     'cn1=/.*//',

@@ -31,7 +31,7 @@ test('in a list only whole items are replaced', async (t) => {
   t.equal(replaceServersInList('sn1, 10.88.0.11', exchange), 'sn1, 10.88.0.11');
 });
 
-test('servers in text are replaced', async (t) => {
+test("a host's address or name is replaced in text that uses it as a server", async (t) => {
   for (const [text, servers] of [
     ['imgurl=http://%:80//install/x XCAT=%:3001', ['10.88.0.1', 'mn1', 'MN1.xl.test', 'mn2']],
     ['root=nfs:%:/install/root STATEMNT=%:/state', ['10.88.0.1', 'mn1']],
@@ -49,7 +49,7 @@ test('servers in text are replaced', async (t) => {
   }
 });
 
-test('other hosts, and names that are not servers, stay', async (t) => {
+test('other hosts, and names that are not used as servers, are not replaced', async (t) => {
   for (const text of [
     'XCAT=10.88.0.11:3001 http://110.88.0.1/ http://10.88.0.1.example.org/ nets/10.88.0.1_32',
     'XCAT=mn10:3001 http://mn1-bmc/ http://mn1.other.org/ http://www.mn1/',

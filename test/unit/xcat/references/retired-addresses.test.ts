@@ -36,7 +36,7 @@ test("a retired address is replaced by a virtual address in its network, else th
   );
 });
 
-test("without a virtual address in the network, xCAT's defaults are used where there are any", async (t) => {
+test("without a virtual address in its network, a retired address is replaced by xCAT's default, if there is one", async (t) => {
   const networks = [home, { ...far, tftpserver: secondVip, nameservers: `${secondVip},10.9.9.9`, gateway: secondVip }];
   const noderes = [{ node: 'far', xcatmaster: 'XCATMN-B', nfsserver: secondVip, netboot: 'pxe' }];
   t.same(changed({ networks, noderes }).sort(), [
