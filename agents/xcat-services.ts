@@ -32,7 +32,7 @@ const parameters = {
     type: 'list',
     reloadable: true,
     shortdesc: 'services that another resource runs',
-    longdesc: `Services to leave to another resource, or to give up: service names, or the groups network (${networkServices}) and consoles. The management node has two resources of this agent: xcat-services with except=network, and xcat-network with except=xcatd,consoles.`,
+    longdesc: `Services to leave to another resource, or not to run: service names, or the groups network (${networkServices}) and consoles. The management node has two resources of this agent: xcat-services with except=network, and xcat-network with except=xcatd,consoles.`,
     check: exceptProblem,
   },
   critical: {

@@ -380,7 +380,7 @@ export const optionTable = {
     status: "the output format; prometheus is for node_exporter's textfile collector",
     choices: ['text', 'json', 'prometheus'],
   },
-  output: { flags: '--output <file>', status: 'replace this file in one step, instead of printing' },
+  output: { flags: '--output <file>', status: 'replace this file atomically, instead of printing' },
   all: { flags: '--all', check: 'show every check, not only those that found a problem' },
   verbose: {
     flags: '--verbose',

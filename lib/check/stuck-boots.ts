@@ -54,7 +54,7 @@ const unrecorded = 'xCAT records no status (site.nodestatus), so look for nodes 
 /** @throws NotApplicable, except on the active node of a site that records statuses; Error if xCAT does not answer. */
 export async function findStuckBoots(cluster: Cluster | undefined, sources: BootSources): Promise<StuckBoots> {
   if (!cluster || cluster.situation.activeNode !== cluster.node)
-    throw new NotApplicable('the management node does not run here, or only in part');
+    throw new NotApplicable('the management node is not fully started on this node');
   const log = await sources.log(cluster);
   const move = recordedMove(cluster, log, cluster.node);
   if (!move) throw new NotApplicable('the cluster has no takeover on record');
@@ -112,7 +112,7 @@ export function stuckBootQuestions(site: SiteQuestions) {
 
 export const stuckBootsCheck: Check<{ readonly stuckBoots: Fact<StuckBoots> }> = check(
   'boots-finished',
-  'nodes that were booting during the last takeover have advanced',
+  'nodes that were booting during the last takeover have made progress',
   ({ stuckBoots }) => {
     const found = valueOrSkip(stuckBoots);
     return mergeFindings(

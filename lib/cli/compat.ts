@@ -50,8 +50,8 @@ const formerChecks: Record<string, CheckAlias> = {
 
 /** The same for the steps of the set-up. */
 const formerSteps: Record<string, readonly [replacedBy: StepId, title: string]> = {
-  hostname: ['vip', 'the virtual host name is set, for the time of the set-up'],
-  xcat: ['links', 'xcatd answers, for the time of the set-up'],
+  hostname: ['vip', 'the virtual host name is set during the set-up'],
+  xcat: ['links', 'xcatd answers during the set-up'],
 };
 
 function columns(table: string, ...names: string[]): former.FormerCheck {

@@ -51,7 +51,7 @@ async function retire(driver: Driver, options: Options, configFile: string | und
     warnings: [...plannedWarnings(checked), ...configWarnings(context.request, configFile)],
     switches: withEffect(registered.shares.length > 0 ? 'obstacle' : 'left-behind', paths),
     question: planQuestion,
-    nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has any of it\n`,
+    nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has anything to retire\n`,
     run: async (reporter, stop) => isNeeded && performRetirement(prepared, reporter, stop),
     closing: closingText(context),
     ...removalJson(node, lines),

@@ -207,7 +207,7 @@ async function shutDownServer(
   const pids = holders().join(', ');
   throw new Failure(
     'db-stays',
-    `${kind.name} still works in ${data} after SIGKILL (process ${pids}); the storage may be dead`,
+    `${kind.name} still runs in ${data} after SIGKILL (process ${pids}); the storage may be dead`,
   );
 }
 

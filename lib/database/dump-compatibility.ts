@@ -51,7 +51,7 @@ export async function postgresqlDumpProblem(
   installed: string,
 ): Promise<string | undefined> {
   if (isOlder(installed, saved))
-    return `it is of PostgreSQL ${saved}, and this node has ${installed}: install version ${saved} or later`;
+    return `it is from PostgreSQL ${saved}, and this node has ${installed}: install version ${saved} or later`;
   const statements = await search(file, '^CREATE DATABASE .* WITH TEMPLATE = template0 .*');
   const locales = statements
     .filter((statement) => !statement.includes('LOCALE_PROVIDER = builtin'))

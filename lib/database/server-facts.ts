@@ -97,10 +97,10 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
   const mistake =
     (await sharedMistake(engine, objection, deadline)) ??
     (await sharedMistake(engine, `${await lastRunText(unit, deadline, start?.began)}\n${logFile}`, deadline));
-  const down = `${name} (unit ${unit}) ${start ? 'ended after its start' : 'does not run'}`;
+  const down = `${name} (unit ${unit}) ${start ? 'exited after it started' : 'does not run'}`;
   // A unit that is masked or unknown logs nothing.
   const problem: Problem = /No space left on device|disk (is )?full/i.test(error)
-    ? { id: 'db-disk-full', message: `${name} has no space left on the shared directory (${error}); make room` }
+    ? { id: 'db-disk-full', message: `${name} has no space left on the shared directory (${error}); free some space` }
     : { id: 'db-down', message: error ? `${down}: ${error}` : (start?.error ?? down) };
   return { name, problem, mistake };
 }

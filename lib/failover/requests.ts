@@ -26,7 +26,7 @@ export async function requestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): P
   const requests = stops && (await requestsOn(stops));
   if (!stops || !requests?.count) return undefined;
   const effect =
-    'the move cuts off what has not ended 30 s after xcatd is told to stop; --wait-for-requests waits first';
+    'the move aborts requests that still run 30 s after xcatd is told to stop; --wait-for-requests waits first';
   return `${stops.node} is running ${requestsText(requests)}; ${effect}`;
 }
 

@@ -161,7 +161,7 @@ async function stopWithRetry(stop: () => Promise<void>, { deadline, log }: Actio
   } catch (error) {
     const isHopeless = error instanceof Failure && error.code === ReturnCode.configured;
     if (isHopeless || deadline.remaining() <= stopPauseMs) throw error;
-    log.warning(`stop is tried once more: ${messageOf(error)}`);
+    log.warning(`retrying the stop: ${messageOf(error)}`);
     await deadline.sleep(stopPauseMs);
     await stop();
   }

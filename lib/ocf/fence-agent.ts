@@ -97,7 +97,7 @@ async function objectionTo<T extends ParameterTable>(
   try {
     return await objection(target, parseParameters(definition.parameters, options), log);
   } catch (error) {
-    log.warning(`${target} may be fenced, without the check: ${messageOf(error)}`);
+    log.warning(`${target} may be fenced, although the check failed: ${messageOf(error)}`);
     return undefined;
   }
 }

@@ -92,7 +92,7 @@ export function readinessQuestions(
 
 function needsOrSkip({ activeNode, needs }: ExchangeResult): Needs {
   if (needs) return needs;
-  throw new NotApplicable(`${activeNode} has not said what it needs`);
+  throw new NotApplicable(`${activeNode} has not reported its requirements`);
 }
 
 /** The daemons and start commands that cannot run here, by service. */

@@ -50,7 +50,7 @@ async function portsInUse(site: Site, deadline: Deadline): Promise<ServicePort[]
 
 export const firewallCheck: Check<FirewallFacts> = check(
   'services-firewall',
-  'firewalld lets in the ports of the services',
+  'firewalld allows the ports of the services',
   firewallFinding,
 );
 

@@ -55,7 +55,7 @@ export const readinessRules: Readonly<Record<string, (facts: ReadinessFacts) => 
     // As text, which a node with an earlier release can show.
     const advice =
       valueIfKnown(facts.firewalld)?.commands.join('; ') ||
-      `let in the compute nodes, and ${activeNode}, which sends the test packets`;
+      `allow traffic from the compute nodes, and from ${activeNode}, which sends the test packets`;
     return [problem(`the firewall blocks ${portsText(blocked)}`, advice)];
   },
   'standby-link': (facts) => [interfaceFinding(settingsOrSkip(facts), valueOrSkip(facts.link)) ?? []].flat(),
@@ -168,7 +168,7 @@ function ownerFindings(facts: ReadinessFacts): Finding[] {
     { node: clusterOrSkip(facts).node, accounts: valueOrSkip(facts.accounts) },
   ];
   return accountDifferences(owners, nodes, settingsOrSkip(facts).directory).map(({ text, advice }) =>
-    warning(text, [advice, 'then run xcatha-setup again where you did']),
+    warning(text, [advice, 'then rerun xcatha-setup on each changed node']),
   );
 }
 

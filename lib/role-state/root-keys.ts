@@ -61,7 +61,7 @@ export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<v
   const obstacles = files.length > 0 ? await overrideFiles(overrideName, [...files, offeringOwnKeys()]) : [];
   for (const path of obstacles) log.warning(`root's ssh key was not replaced: ${path} is in the way`);
   if (obstacles.length === 0)
-    for (const name of standIns) log.info(`${join(directory, name)} is the management node's now`);
+    for (const name of standIns) log.info(`${join(directory, name)} is now the management node's key`);
   await saveRootKeys(roleState);
   if (!keyNames.map(localKeyPair).some(admits)) {
     log.warning(

@@ -80,7 +80,7 @@ async function retirementProblem(journal: Journal, retired: Retired): Promise<st
   // After a removal on the other host there is nothing left to finish.
   if (cib && !registeredParameters(cib)) return undefined;
   if (cib ? isAnyRegistered(retired, cib) : !begun.some((step) => journal.entry(step))) return undefined;
-  return 'the retirement is past the point of a rollback: run xcatha-setup retire to finish it, then add again what you need';
+  return 'the retirement can no longer be rolled back: run xcatha-setup retire to finish it, then add again what you need';
 }
 
 /** Why a restore must not load its tables now. */

@@ -94,7 +94,7 @@ export function databasePassword(
   // This is xCAT's own rule (docs/xcat.md, section 3): other characters would break cfgloc and the programs that read it.
   if (!/^[A-Za-z0-9]+$/.test(password)) {
     throw new Refusal([
-      `the password for xCAT's account in ${engine} may have letters and digits only: xCAT takes no other`,
+      `the password for xCAT's account in ${engine} may have letters and digits only: xCAT accepts no other characters`,
     ]);
   }
   return password;

@@ -59,7 +59,7 @@ export function lossesOf({ node, directory, set, journal }: RemovalContext): str
     'lost, unless you have a backup: all changes since the set-up to tables, certificates, /install, /tftpboot, DNS, DHCP and other shared paths',
     `xCAT on ${node} is left with ${ownData}`,
     ...(copied.length > 0
-      ? [`an earlier removal has copied back, with the virtual address in them: ${copied.join(', ')}`]
+      ? [`copied back by an earlier removal, and still using the virtual address: ${copied.join(', ')}`]
       : []),
     'no host answers at the virtual address until you set the pair up again, or run xcatha-setup restore',
   ];

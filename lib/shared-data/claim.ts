@@ -106,7 +106,7 @@ async function awaitFormerOwner(
       ? awaitOwnerStopped(directory, owner, deadline, log)
       : proofOwnerStopped(directory, owner, deadline));
     if (proof !== undefined) {
-      log.info(`taking ${directory} over from ${owner.node}: the cluster vouches that it has stopped, and ${proof}`);
+      log.info(`taking ${directory} over from ${owner.node}: the cluster reports that it has stopped, and ${proof}`);
       return owner;
     }
   }

@@ -48,7 +48,7 @@ async function diskStays(disk: Mount, { node, instance, deadline, log }: ActionC
     const staysHere = (id?: string) => resources.some((one) => one.id === id && one.nodes.includes(node));
     return mounters.length > 0 ? mounters.every(staysHere) : staysHere(instance);
   } catch (error) {
-    log.warning(`cannot tell whether the disk stays on this node, so it is freed: ${messageOf(error)}`);
+    log.warning(`cannot tell whether the disk stays on this node, so it is released: ${messageOf(error)}`);
     return false;
   }
 }

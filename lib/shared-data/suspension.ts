@@ -16,13 +16,13 @@ export async function whyWritesWait(deadline: Deadline, states = drbdStates): Pr
     const earlier = ({ name }: DrbdState) => waiting.find((state) => state.name === name);
     const fencing = promoted.find((state) => state.suspended === 'fencing' || hasLostPeer(state, earlier(state)));
     if (fencing)
-      return `DRBD ${fencing.name} holds writes back until the other node is fenced; if this lasts, check the fencing`;
+      return `DRBD ${fencing.name} blocks writes until the other node is fenced; if this lasts, check the fencing`;
     waiting = promoted.filter((state) => isStalled(state, seconds === 0 ? state : earlier(state)));
     const [stalled] = waiting;
     if (!stalled) return undefined;
     // A slow node may not manage all of its looks in time.
     if (seconds >= stalledSeconds || (seconds > 0 && patience.passed()))
-      return `DRBD ${stalled.name} holds writes back, because the other node completes none; if this lasts, run drbdadm disconnect --force ${stalled.name}`;
+      return `DRBD ${stalled.name} blocks writes, because the other node completes none; if this lasts, run drbdadm disconnect --force ${stalled.name}`;
     await deadline.sleep(1000);
   }
 }

@@ -55,7 +55,7 @@ export async function swapIntoPlace(path: string, source: string | undefined, io
     // The old content has been visible since the path was detached.
     const staying = await awaitWriters(() => otherWriters([former]), patienceMs.outage, io);
     await mergeLateChanges(path, visibleTree(former), { ...intoLocal(path, io.warn), isOutdated: true });
-    if (staying.length > 0) io.warn(`${writersText(staying)}: when it has ended, copy what it wrote to ${path}`);
+    if (staying.length > 0) io.warn(`${writersText(staying)}: after it exits, copy what it wrote to ${path}`);
   }
   forgetListings([path, source ?? path]);
 }

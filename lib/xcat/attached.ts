@@ -81,7 +81,7 @@ export function currentAttachments(): Attachment[] {
 export function requireSharedData(log: Log): void {
   const set = attachedSet();
   if (!set && localSet() === undefined) {
-    log.warning(`this node was not set up by xcatha-setup: taking ${configurationDirectory} as it is`);
+    log.warning(`this node was not set up by xcatha-setup: using ${configurationDirectory} as it is`);
     return;
   }
   // Newer content that has replaced another path waits for a restart of xcat-shareddata, and does not affect the tables.

@@ -61,7 +61,7 @@ function requestFailure(answer: CommandResult): Failure {
   switch (answer.code) {
     case 1:
       if (/client certificates/.test(answer.stdout)) {
-        return certificates("xcatd does not know root: root's client certificate in /root/.xcat is missing");
+        return certificates("xcatd cannot authenticate root: root's client certificate in /root/.xcat is missing");
       }
       if (/ended prematurely/.test(answer.stderr)) {
         return new Failure('xcatd-silent', "xcatd closes the connection, as it does if it rejects root's certificate");

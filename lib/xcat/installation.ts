@@ -77,7 +77,7 @@ const installers: readonly string[][] = [
 export function installProblem(text: string): string | undefined {
   if (text === automatically) return undefined;
   if (/[|&;<>()$`"'\\*?[\]{}~#\n]/.test(text))
-    return 'is run without a shell: put what needs one into a script and give its path';
+    return 'is run without a shell: put shell syntax into a script and give its path';
   return /^\/?[\w.]/.test(text) ? undefined : `must be a command with its arguments, or ${automatically}`;
 }
 

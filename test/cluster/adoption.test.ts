@@ -85,7 +85,7 @@ test('the set-up keeps all services and data', async (t) => {
   const plan = await active.run([...site.setupCommand, '--dry-run'], limit);
   t.match(plan, /keep the configuration of named: .*\/etc\/bind/);
   t.match(plan, /secondary name servers .* 10\.88\.0\.100/);
-  t.match(plan, /copy \S+ \S+ in \d+ files .* while all services run\n.*xcatd is away for about \d+ s/);
+  t.match(plan, /copy \S+ \S+ in \d+ files .* while all services run\n.*xcatd is down for about \d+ s/);
   const passes = await workDuring(t, site, active, async () => {
     await writeThroughout(t, active, () => site.setUp(active.name));
     await site.setUp(site.other(active).name);

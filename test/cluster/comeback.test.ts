@@ -110,7 +110,7 @@ test('after both hosts lose power, the start does not wait for the former owner 
   await Promise.all(site.lab.nodes.map((node) => node.boot()));
   const active = await site.waitActive('mn1');
   const said = await active.run(['journalctl', '--boot', '--no-pager', '-t', 'xcat-shareddata(xcat-shareddata)']);
-  t.match(said, /taking \/shared\/xcat over from mn2: the cluster vouches/);
+  t.match(said, /taking \/shared\/xcat over from mn2: the cluster reports/);
   t.notMatch(said, /watching it/);
   await site.waitServed();
 });

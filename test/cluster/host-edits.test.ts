@@ -68,7 +68,7 @@ test('the second host is not ready, and check names each edit and a write on the
   const evidenceOf = (wanted: string) => found.find(({ id }) => id === wanted)?.evidence;
   const { stdout: whole } = await mn1.exec(['xcatha-setup', 'check', '--all'], limit);
   for (const { what, id, named } of edits) t.match(id === 'nodes-other-files' ? whole : evidenceOf(id), named, what);
-  t.match(evidenceOf('nodes-own-copy'), 'written to the own copy of mn2: /install/rocky.iso (');
+  t.match(evidenceOf('nodes-own-copy'), 'written to the local copy on mn2: /install/rocky.iso (');
   t.notMatch(await mn1.run(['cibadmin', '--query']), /xcatha-listing/);
 });
 

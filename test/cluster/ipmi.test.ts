@@ -89,7 +89,7 @@ test('if the PDU fails too, nothing starts until an administrator confirms the p
   t.strictSame(site.holders(), []);
   await type(passive, /^ +(if .* stonith_admin --confirm mn2;.*)$/m.exec(waiting)?.[1] ?? 'false');
   await site.waitActive(passive.name);
-  t.match((await site.lastMove(passive)).why, /^mn2 was confirmed to be off .*: the cluster had lost it$/);
+  t.match((await site.lastMove(passive)).why, /^mn2 was confirmed to be off .*: contact with it was lost$/);
 });
 
 /** Waits until the nodes have swapped roles after a fault, and returns what the survivor's fencer has logged since its boot. */

@@ -166,7 +166,7 @@ test('a node of a former data set cannot join the new one, and a removal restore
       'leave passed',
     ],
   );
-  t.match(told.remarks.join(), `left stopped and disabled, because another host keeps xCAT: ${site.names.dhcpd}`);
+  t.match(told.remarks.join(), `left stopped and disabled, because xCAT stays on another host: ${site.names.dhcpd}`);
   t.equal(await ownSnapshot(mn1), before.get('mn1'));
   t.equal(await wholeSnapshot(mn2), now, 'the new set and its node are left alone');
   t.equal((await site.waitActive()).name, 'mn2', 'and so is its group');

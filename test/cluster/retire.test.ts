@@ -112,7 +112,7 @@ test('invalid retire requests are refused, and nothing changes', async (t) => {
   const refused = async (node: LabNode, words: string[], stderr: RegExp) =>
     t.match(await node.exec(['xcatha-setup', 'retire', ...words], limit), { code: 2, stderr }, String(stderr));
   await active.writeFile('/etc/xcatha.conf', `share = ${spool}/\nunit = stays\nextra-vip = ${address},eth1\n`, 0o644);
-  await refused(active, [], /give what is to be retired/);
+  await refused(active, [], /specify what to retire/);
   await refused(
     active,
     ['--unit', 'jobd', '--share', '/install'],
@@ -148,7 +148,7 @@ test('a retire run that is killed at each step in turn completes without restart
   await active.writeFile('/root/writer', writer);
   await active.run(['systemd-run', '--unit=writer', 'sh', '/root/writer']);
   for (const step of ['copy', 'references', 'services', 'stop', 'cluster']) await killAtEndOf(t, `retire-${step}`);
-  t.match(await active.exec(['xcatha-setup', 'rollback'], limit), { code: 2, stderr: /past the point of a rollback/ });
+  t.match(await active.exec(['xcatha-setup', 'rollback'], limit), { code: 2, stderr: /can no longer be rolled back/ });
   for (const step of ['paths', 'units', 'start', 'records']) await killAtEndOf(t, `retire-${step}`);
   t.comment(await active.run(['xcatha-setup', 'retire'], limit));
   await sh(active, 'touch /run/enough; while systemctl --quiet is-active writer; do sleep 0.1; done');

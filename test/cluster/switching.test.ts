@@ -47,7 +47,7 @@ test('files written while the group is stopped are merged into the shared data, 
     t.match(await setUp(), { code: 0, stdout: /are off until mn2/ });
     await sh(`mkfifo /run/rest; systemd-run sh -c 'exec >/install/iso; printf 1; exec cat /run/rest'`);
     const started = await setUp('--serve-at-once');
-    t.match(started, { code: 0, stdout: /cat \(\d+\) uses \/install\/iso, which the shared data now covers/ });
+    t.match(started, { code: 0, stdout: /cat \(\d+\) uses \/install\/iso, which the shared data now hides/ });
   });
 });
 

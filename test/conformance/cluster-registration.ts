@@ -77,7 +77,7 @@ export async function testRegistration(t: Test, lab: Lab, { crmTakesOldRoles }: 
       'add location: g-xcat prefers mn2 (score 50)',
       'add fencing device fence-all (fence_lab) for every node',
       'add fence-xcatha (fence_xcatha), which decides whether a node may fence another one',
-      'add fence-xcatha-2 (fence_xcatha), the same for a further level',
+      'add fence-xcatha-2 (fence_xcatha), the arbiter for another fencing level',
       'add fencing level for mn1: fence-xcatha,fence-mn1',
       'add fencing level for mn1: fence-xcatha-2,fence-all',
       'add fencing level for mn2: fence-xcatha,fence-mn2',

@@ -69,7 +69,7 @@ test('a pair on DRBD is set up on blank disks, fails over and is removed', async
     await active.run(['dd', 'if=/dev/zero', 'of=/install/held', 'count=1', 'conv=fsync'], limit);
     const fenced = new Set(site.lab.fencings().map(({ node }) => node));
     t.strictSame([...fenced], [passive.name], 'a write has waited for the fencing');
-    t.match(await active.run(['journalctl', '--grep', 'storage-suspended']), 'DRBD xcat holds writes back');
+    t.match(await active.run(['journalctl', '--grep', 'storage-suspended']), 'DRBD xcat blocks writes');
     await active.run(['crm_resource', '--resource', `fence-${passive.name}`, '--delete-parameter', 'pcmk_delay_base']);
     await slowMonitors(active, watchesStorage);
     await rejoin(site, passive);

@@ -49,7 +49,7 @@ export function localPathsContext(context: SetupContext): SetupContext {
  */
 export const copyLocalData: Step<DataMemo> = {
   ...data,
-  title: ({ node, directory }) => `what the backup lacks is copied from ${node} to ${directory}`,
+  title: ({ node, directory }) => `paths not in the backup are copied from ${node} to ${directory}`,
 
   async check(context) {
     const own = localPathsContext(context);
@@ -58,7 +58,7 @@ export const copyLocalData: Step<DataMemo> = {
     const { directory } = context;
     const hasRecords = await existsOnStorage(directory, roleStateDirectory(directory));
     return StepPlan.todo(
-      ...(hasRecords ? [`keep what is left of the former records in ${recordsDirectory(directory)}/kept`] : []),
+      ...(hasRecords ? [`keep the remaining old records in ${recordsDirectory(directory)}/kept`] : []),
       `stop xCAT's services on ${context.node}`,
       ...own.attachments.map(({ path, source }) => `copy ${path} to ${source}`),
       ...restoreOf(context).kept.map((path) => `leave ${context.directory}${path} as it is`),
@@ -72,7 +72,7 @@ export const copyLocalData: Step<DataMemo> = {
     if (memo === undefined && (await existsOnStorage(directory, roleStateDirectory(directory)))) {
       const kept = join(recordsDirectory(directory), 'kept', `luggage-${Date.now()}`);
       await moveTree(roleStateDirectory(directory), kept);
-      say(`what was left of the former records is kept in ${kept}`);
+      say(`the remaining old records are kept in ${kept}`);
     }
     await data.run?.({ ...work, context: localPathsContext(context) });
   },

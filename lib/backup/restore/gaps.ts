@@ -30,7 +30,7 @@ export function gapWarnings({ path, backup, kept }: Restore, copied: readonly st
     ...leftOutTexts(leftOut).map((text) => `the backup has left out ${text}`),
     ...kept.map((one) =>
       trees.includes(one)
-        ? `used as it is on the storage: ${one}; the backup's files of it stay in ${join(path, 'boot.tar')}`
+        ? `used as it is on the storage: ${one}; its files from the backup stay in ${join(path, 'boot.tar')}`
         : `not in the backup, and used as it is on the storage: ${one}`,
     ),
   ];

@@ -106,7 +106,7 @@ export function restoreWarnings(context: SetupContext): Message[] {
   if (xcatVersion !== versions.xcatVersion)
     warnings.push(
       warning(
-        `the backup is of xCAT ${xcatVersion}, ${node} has ${versions.xcatVersion}`,
+        `the backup was made with xCAT ${xcatVersion}, ${node} has ${versions.xcatVersion}`,
         remedy`afterwards, run ${{ command: 'xcatconfig -u' }}`,
       ),
     );

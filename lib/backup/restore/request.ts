@@ -161,6 +161,6 @@ function differences({ options: saved }: BackupIndex, options: SetupOptions): st
     .filter((name) => options[name] !== undefined && options[name] !== saved[name])
     .map(
       (name) =>
-        `the backup is of a management node with --${optionKey(name)} ${saved[name]}, not ${options[name]}: give the right backup; a restore cannot change this option`,
+        `the backup is from a management node with --${optionKey(name)} ${saved[name]}, not ${options[name]}: give the right backup; a restore cannot change this option`,
     );
 }

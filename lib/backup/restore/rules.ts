@@ -70,7 +70,7 @@ function unmountedProblem({ options, cluster, storage, hadDrbd }: RestoreTarget)
   const evidence = `${directory} is on ${storage.ownFileSystem}`;
   const [resource] = isRegistered ? filesystemsOf(cib, directory).flat() : [];
   if (resource === undefined) {
-    const otherwise = hadDrbd && !isRegistered ? ', or name a blank disk with --drbd, as the pair had one' : '';
+    const otherwise = hadDrbd && !isRegistered ? ', or name a blank disk with --drbd, since the pair used DRBD' : '';
     return problem(evidence, `mount the new storage there${otherwise}`);
   }
   const [node] = situation.allResources

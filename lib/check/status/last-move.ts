@@ -223,7 +223,7 @@ function explainFencing(
   // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
   const hasLeft = reason === undefined ? !relay.test(client) : lostReason.test(reason);
   const lost = hasLeft ? noticeOf('lost') : undefined;
-  const ownReason = failure ? failureText(failure) : lost ? 'the cluster had lost it' : (reason ?? 'cause unknown');
+  const ownReason = failure ? failureText(failure) : lost ? 'contact with it was lost' : (reason ?? 'cause unknown');
   const isRequested = !(controller.test(client) || relay.test(client) || isConfirmation(event));
   const why = isRequested ? `${client} asked for it` : ownReason;
   const what = isConfirmation(event)

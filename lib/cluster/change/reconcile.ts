@@ -104,7 +104,7 @@ function requireWholeGroup(model: ClusterModel, cib: Cib, group: XmlElement | un
   }
   const beside = ownResource(model.network.resource, cib);
   if (beside && (!group || beside.parent?.name !== 'resources')) {
-    throw idTaken(model.network.resource.id, `a resource that does not stand beside the group ${model.id}`);
+    throw idTaken(model.network.resource.id, `a resource that is not a top-level one next to the group ${model.id}`);
   }
   if (!group) return;
   const missing = model.resources.filter((resource) => !found.some((element) => element.attributes.id === resource.id));
@@ -112,7 +112,7 @@ function requireWholeGroup(model: ClusterModel, cib: Cib, group: XmlElement | un
   const names = missing.map((resource) => resource.id).join(', ');
   throw new Failure(
     'partly-registered',
-    `the cluster's group ${model.id} lacks ${names}, and one added now would be in the wrong place of the order: add it by hand, or remove the group and register it again`,
+    `the cluster's group ${model.id} lacks ${names}, and one added now would be at the wrong position in the start order: add it by hand, or remove the group and register it again`,
   );
 }
 
@@ -303,7 +303,7 @@ function formerDelay(cib: Cib): XmlElement | undefined {
 function mergeArbiter({ devices, levels, guarded }: Arbiter, cib: Cib, notes: Notes): Arbiter {
   for (const { id, type } of devices.filter((device) => !stockResource(device, cib))) {
     const purpose =
-      id === arbiterId ? 'which decides whether a node may fence another one' : 'the same for a further level';
+      id === arbiterId ? 'which decides whether a node may fence another one' : 'the arbiter for another fencing level';
     notes.changes.push(`add ${id} (${type}), ${purpose}`);
   }
   const delay = findResource(cib, arbiterId) ? undefined : formerDelay(cib);

@@ -132,7 +132,7 @@ export async function register(
   if (left.length > 0) {
     throw new Failure(
       'not-registered',
-      `the cluster accepted the configuration but does not show it (${left.join('; ')}); as it was: ${backup}`,
+      `the cluster accepted the configuration but does not show it (${left.join('; ')}); backup of the previous CIB: ${backup}`,
     );
   }
   const before = await parseCib(plan.before);

@@ -70,7 +70,7 @@ function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): 
   if (empty) return { evidence: `${node} cannot be fenced: ${noDeviceText(empty, node)}`, remedy: repair };
   const arbiter = levels.length === 0 ? used.find(({ kind }) => kind === 'arbiter') : undefined;
   if (arbiter) {
-    const evidence = `${node} has no fencing level, so the cluster takes ${arbiter.id} for a device that fences it`;
+    const evidence = `${node} has no fencing level, so the cluster treats ${arbiter.id} as its fencing device`;
     return { evidence, remedy: isArbiterId(arbiter.id) ? repair : `put ${arbiter.id} into a level with a device` };
   }
   const { id } = used.find(lacksUnfencing) ?? {};

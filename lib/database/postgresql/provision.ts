@@ -101,7 +101,7 @@ async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
     if ((await sql('SHOW is_superuser', deadline)) === 'on') return undefined;
     return 'the role postgres is not a superuser of PostgreSQL: make it one (ALTER ROLE postgres SUPERUSER)';
   } catch (error) {
-    const advice = 'let it in without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
+    const advice = 'allow login without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
     return `the user postgres cannot log in to PostgreSQL (${messageOf(error)}): ${advice}`;
   }
 }

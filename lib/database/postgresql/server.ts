@@ -160,7 +160,7 @@ async function requireFittingVersion({ unit, data }: Server, context: DatabaseCo
   if (existsSync(`/usr/lib/postgresql${ofData}/bin/postgres`)) return;
   throw new Failure(
     'db-version',
-    `${data} is of PostgreSQL ${ofData}, this node has ${installed}; install the same version on both nodes`,
+    `${data} is from PostgreSQL ${ofData}, this node has ${installed}; install the same version on both nodes`,
   );
 }
 

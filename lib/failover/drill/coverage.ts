@@ -14,7 +14,7 @@ export interface Unasked {
 
 /** The services that only the plan chooses, and why it leaves them out. */
 const reasons: Partial<Record<ServiceName, string>> = {
-  ntp: 'it did not serve the time before the drill',
+  ntp: 'it did not answer NTP requests before the drill',
   tftp: 'in.tftpd is not installed',
 };
 

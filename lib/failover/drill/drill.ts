@@ -54,10 +54,10 @@ const lookMs = 30_000;
 export function stepTitles({ home, passive, ip }: DrillPlan): Record<StepId, string> {
   return {
     move: `move ${groupId} from ${home} to ${passive}`,
-    prove: `ask the services at ${ip} on ${passive}`,
+    prove: `test the services at ${ip} on ${passive}`,
     clear: 'clear the move constraint',
     'move-back': `move ${groupId} back to ${home}`,
-    'prove-back': `ask the services at ${ip} on ${home}`,
+    'prove-back': `test the services at ${ip} on ${home}`,
   };
 }
 

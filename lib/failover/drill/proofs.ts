@@ -164,7 +164,7 @@ async function askDhcp({ ip, extraIps, isHere }: ProofTarget): Promise<Answer> {
   if (isHere) {
     const answers = await askControlPorts(replyMs);
     const isClosed = answers.every((one) => one === undefined || one === 'refused');
-    if (isClosed) return { result: 'skipped', detail: 'no control port, and DHCP cannot be asked from its own host' };
+    if (isClosed) return { result: 'skipped', detail: 'no control port, and DHCP cannot be queried from its own host' };
     return answer('request to its control port', answers.includes('answers'));
   }
   // site.dhcpinterfaces may leave out the network of the main address.

@@ -117,7 +117,7 @@ function fencingFindings(cluster: Cluster, replication: Replication, configurati
     const evidence = `${resource} has no fencing policy, so a node with old data can take over`;
     findings.push(problem(evidence, clone ? policy : addClone(resource)));
   } else if (policies.includes('resource-only')) {
-    findings.push(warning(`${resource} has fencing resource-only, so it writes on before the peer is fenced`, policy));
+    findings.push(warning(`${resource} has fencing resource-only, so it writes before the peer is fenced`, policy));
   }
   const unfences = options['unfence-peer'] || options['after-resync-target']?.some((one) => one.includes('unfence'));
   if (crmHandler && !unfences) {
@@ -135,7 +135,7 @@ function fencingFindings(cluster: Cluster, replication: Replication, configurati
 function stallFindings(resource: string, options: DrbdOptions, cib: Cib): Finding[] {
   const counts = (options['ko-count'] ?? ['7']).map(Number);
   if (counts.includes(0)) {
-    const evidence = `${resource} has ko-count 0, so a hung disk on the passive node stops all writes for good`;
+    const evidence = `${resource} has ko-count 0, so a hung disk on the passive node stops all writes indefinitely`;
     return [warning(evidence, change(resource, 'remove ko-count'))];
   }
   // The unit of timeout is a tenth of a second.

@@ -105,7 +105,7 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
   if (changesPeer && relayed?.drbdFile === undefined)
     refuseProblems(
       problem(
-        `the other node's DRBD has to learn the name and address of ${node}`,
+        `the other node's DRBD must be configured with the name and address of ${node}`,
         'start the management node there first',
       ),
     );

@@ -213,7 +213,7 @@ async function awaitPeer({ context, progress, stop }: DrbdWork): Promise<void> {
 /** Creates the file system. It overwrites only one left by a killed attempt, recognized by its label. */
 async function makeFileSystem({ type, device }: FileSystemRequest): Promise<void> {
   const foreign = (await signaturesOn(device)).find((signature) => signature.label !== label);
-  if (foreign) throw new Error(`${device} has the signature of ${foreign.type}, which is not the set-up's`);
+  if (foreign) throw new Error(`${device} has the signature of ${foreign.type}, which the set-up did not create`);
   // Discarding blocks is slow through DRBD, and useless before a full synchronisation.
   const ofType = type === 'xfs' ? ['-f', '-K'] : ['-F', '-E', 'nodiscard'];
   await runOk(`mkfs.${type}`, ['-q', ...ofType, '-L', label, device], { timeoutMs: diskMs });

@@ -69,7 +69,7 @@ async function ownerProblems(context: SetupContext): Promise<Message[]> {
       (one, other) => Number(other.node === from) - Number(one.node === from),
     );
     for (const { text, advice } of accountDifferences(owners, nodes, directory)) {
-      problems.push(problem(`${path}: ${text}`, [advice, 'then run xcatha-setup again where you did']));
+      problems.push(problem(`${path}: ${text}`, [advice, 'then rerun xcatha-setup on each changed node']));
     }
   }
   return problems;

@@ -76,7 +76,7 @@ export const shares: Step<SharesMemo> = {
     const memo = journal.entry('shares')?.memo as SharesMemo | undefined;
     if (newShares.length === 0) {
       return memo && !journal.isDone('shares')
-        ? StepPlan.todo('start what an interrupted run has stopped')
+        ? StepPlan.todo('start the resources that an interrupted run stopped')
         : StepPlan.done('shared already');
     }
     if (attachedBy(shareddata.name)?.since === undefined) {

@@ -176,7 +176,7 @@ export const restoreUnitLinks: RemovalStep = {
       ...ties.map(({ socket, service }) => `remove the drop-ins that tie ${socket} to ${service}`),
       ...(isSuperseded(context) ? [] : links.map(({ path }) => `restore ${path}`)),
     ];
-    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('another host keeps xCAT');
+    return plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.unneeded('xCAT stays on another host');
   },
 
   async run({ context, warn }) {

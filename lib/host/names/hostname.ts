@@ -48,7 +48,7 @@ export function hostNameProblem(text: string): string | undefined {
   const good = text.length <= 64 && parts.every((part) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i.test(part));
   return good && !isIPv4(text) && !/^\d+$/.test(text)
     ? undefined
-    : 'must be a host name of letters, digits, hyphens and dots, not of digits alone, at most 64 characters';
+    : 'must be a host name of letters, digits, hyphens and dots, not only digits, at most 64 characters';
 }
 
 /** The host name that the kernel has now. */

@@ -96,7 +96,7 @@ export function missingSettingText({ where, what, keeper }: NameSetting): string
     const form = encodingProblem(attempt(() => readNameFile(where)) ?? '');
     return `${where} has lost ${what}${form === undefined ? '' : `; the file ${form}`}`;
   }
-  return `${where}, kept by ${keeper}, has to begin with ${what}; or set set_nameserver=false`;
+  return `${where}, managed by ${keeper}, must begin with ${what}; or set set_nameserver=false`;
 }
 
 /**

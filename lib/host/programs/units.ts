@@ -21,7 +21,7 @@ export async function startUnit(unit: string, deadline: Deadline, verb: 'start' 
   const began = Date.now();
   const result = await systemctl([verb, unitName(unit)], deadline, deadline.remaining());
   if (result.code === 0) return;
-  const words = result.timedOut ? 'it did not come up in time' : await unitError(unit, began, deadline);
+  const words = result.timedOut ? 'it did not start in time' : await unitError(unit, began, deadline);
   throw new Failure('unit-start', `unit ${unit} does not start: ${words || failureCause(result)}`);
 }
 

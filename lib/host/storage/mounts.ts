@@ -102,7 +102,7 @@ export function isSingleNodeFileSystem({ type, source }: Mount): boolean {
 /** The file system at a path, as text, when it can only be local to this node; undefined where it may be shared storage. */
 export function ownFileSystem(mounts: readonly Mount[], path: string): string | undefined {
   const mount = mountOf(mounts, path);
-  if (mount?.type === 'tmpfs' || mount?.type === 'ramfs') return `a ${mount.type} in the memory of this node`;
+  if (mount?.type === 'tmpfs' || mount?.type === 'ramfs') return `a ${mount.type} in the RAM of this node`;
   // On Btrfs, /srv and the like are mounts of the same file system.
   return mount && mount.device === mountAt(mounts, '/')?.device ? 'the root file system of this node' : undefined;
 }
@@ -140,7 +140,7 @@ export function fileSystemProblem(
   type: string,
   database: string,
 ): { readonly grade: 'unusable' | 'risky'; readonly problem: string } | undefined {
-  if (unsuited.test(type)) return { grade: 'unusable', problem: `it is ${type}, which does not keep what xCAT needs` };
+  if (unsuited.test(type)) return { grade: 'unusable', problem: `it is ${type}, which lacks features that xCAT needs` };
   if (!network.test(type)) return undefined;
   const why = 'locks and flushes over the network lose data when the server fails';
   return { grade: 'risky', problem: `a database (${database}) on ${type}: ${why}` };

@@ -116,7 +116,7 @@ function overwrite(path: string, bytes: Buffer, noRoom: unknown): void {
 }
 
 function requireFresh(expired: () => boolean): void {
-  if (expired()) throw new Error('the request was too old when the storage answered');
+  if (expired()) throw new Error('the request had expired when the storage answered');
 }
 
 /** Replaces a directory in three renames. An existing successor is complete, so its interrupted replacement is finished first. */

@@ -63,8 +63,7 @@ export class SharedStorage {
     const unknown = complaints.find((line) => !isAbsence(line));
     if (unknown) throw this.failure(unknown);
     // Output that was truncated by a full /run must not be taken to mean that the other paths are absent.
-    if (lines.length + complaints.length < paths.length)
-      throw this.failure('no answer (is there no room left in /run?)');
+    if (lines.length + complaints.length < paths.length) throw this.failure('no answer (is /run full?)');
     const found = new Map(lines.map((line) => [line.slice(line.indexOf(':') + 1), line] as const));
     return paths.map((path) => kindOf(found.get(path)));
   }

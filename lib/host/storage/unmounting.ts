@@ -131,7 +131,7 @@ export async function freeDisk(paths: string[], stays: () => Promise<boolean>, j
   if (isFree()) return;
   if (await stays()) {
     for (const holder of holders)
-      say(`${disk.source} is still in use; end this before the disk moves: ${holderText(holder)}`);
+      say(`${disk.source} is still in use; stop this process before the disk moves: ${holderText(holder)}`);
     return;
   }
   const isFreed = async () => {

@@ -66,7 +66,7 @@ export async function deadAddresses(site: ActiveSite, deadline: Deadline) {
 async function answers(ip: string, nic: string | undefined, deadline: Deadline): Promise<boolean> {
   if (nic === undefined) return false;
   const holder = (await otherHostAnswering(ip, nic, deadline)) ?? (await otherHostAnswering(ip, nic, deadline, true));
-  if (deadline.passed()) throw new Error(`there was no time to ask for ${ip}`);
+  if (deadline.passed()) throw new Error(`there was no time to probe ${ip}`);
   return holder !== undefined;
 }
 

@@ -54,7 +54,7 @@ function lastChange(): Pick<Inventory, 'changed'> {
 
 /** Formats an inventory as one line of a plan. */
 export function inventoryText(inventory: Inventory | undefined): string {
-  if (!inventory) return 'how much it holds cannot be told while its xcatd does not answer';
+  if (!inventory) return 'its contents are unknown while its xcatd does not answer';
   const { nodes, rows, changed } = inventory;
   const counts = Object.entries(rows).map(([table, count]) => `${table} ${count}`);
   const tables = counts.length === 0 ? '' : ` (rows: ${counts.join(', ')})`;

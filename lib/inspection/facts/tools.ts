@@ -32,7 +32,7 @@ export const usefulTools: readonly Tool[] = [
     purpose: 'finding another host with the virtual address, and announcing the address',
     from: { deb: 'iputils-arping', rpm: 'iputils' },
   },
-  { names: ['ping'], purpose: 'finding that host where arping cannot', from: { deb: 'iputils-ping', rpm: 'iputils' } },
+  { names: ['ping'], purpose: 'finding that host if arping fails', from: { deb: 'iputils-ping', rpm: 'iputils' } },
   rsync,
   tar,
   { names: ['openssl'], purpose: "xCAT's certificates", from: 'openssl' },

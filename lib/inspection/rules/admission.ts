@@ -81,7 +81,7 @@ export function dataSetProblem(
     const there = manifest ? `holds data set ${manifest.set}` : 'holds none';
     const replaced = manifest
       ? remedy`if that one has replaced it, first run ${{ command: 'xcatha-setup remove' }}`
-      : remedy`if the data was moved or restored here, .xcatha belongs to it, so copy that too; ${lostStorageAdvice}; to use another directory, first run ${{ command: 'xcatha-setup remove' }}`;
+      : remedy`if the data was moved or restored here, copy its .xcatha directory too; ${lostStorageAdvice}; to use another directory, first run ${{ command: 'xcatha-setup remove' }}`;
     return problem(`this node was set up for data set ${own}, ${directory} ${there}`, [advice, replaced]);
   }
   if (manifest || !registeredParameters(cluster.cib)) return undefined;

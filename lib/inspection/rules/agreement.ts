@@ -56,7 +56,7 @@ export function hostnameProblem(
   const short = (name: string) => (name.split('.')[0] ?? name).toLowerCase();
   const taken = ['localhost', ...clusterNodes].find((name) => short(name) === short(hostname));
   if (taken !== undefined) {
-    const whose = taken === 'localhost' ? 'of every host itself' : `of the cluster node ${taken}`;
+    const whose = taken === 'localhost' ? 'of the loopback address' : `of the cluster node ${taken}`;
     return problem(`--hostname ${hostname} is the name ${whose}`, 'give the virtual address a name of its own');
   }
   const other = strayAddress(hosts, hostname, ip);
@@ -100,7 +100,7 @@ export function joinProblems(
 ): Finding[] {
   if (manifest.database !== database) return [];
   const problems = clockProblems(others, Date.now() / 1000);
-  const made = { node: 'the node that made the data', xcatVersion: manifest.xcatVersion };
+  const made = { node: 'the node that created the data set', xcatVersion: manifest.xcatVersion };
   for (const other of others.length > 0 ? others : [made])
     problems.push(...versionProblems(versions, other, other.node));
   const paths = standardPaths(database);

@@ -151,7 +151,7 @@ const features = [
   {
     since: '2.0.5',
     severity: 'problem',
-    effect: 'it takes a "degraded" result (190) for a failure, and would restart or move a working management node',
+    effect: 'it treats a "degraded" result (190) as a failure, and would restart or move a working management node',
   },
   {
     since: '2.1.0',

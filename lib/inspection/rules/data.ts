@@ -64,7 +64,7 @@ export const dataChecks: readonly Check[] = [
   }),
   check(
     'data-attached',
-    'the paths lead to the shared directory on the management node, and are local on the passive node',
+    'the paths are attached to the shared directory on the management node, and are local on the passive node',
     (facts) => {
       const active = isActive(facts);
       // A path that was never copied is reported by data-set.
@@ -82,8 +82,8 @@ export const dataChecks: readonly Check[] = [
         );
       }
       return problem(
-        `still lead to the shared directory: ${wrong.map(({ path }) => path).join(', ')}`,
-        remedy`left by a crash: run no command of xCAT here before it is clean: ${{ command: 'systemctl restart xcatha-tidy' }}`,
+        `still attached to the shared directory: ${wrong.map(({ path }) => path).join(', ')}`,
+        remedy`left by a crash: run no xCAT command here until you have cleaned up: ${{ command: 'systemctl restart xcatha-tidy' }}`,
       );
     },
   ),
@@ -95,7 +95,7 @@ export const dataChecks: readonly Check[] = [
       ok('no directory NAME.xcatha-newer'),
       newer.length > 0 &&
         warning(
-          `${newer.join(', ')}: came into the place of a link to the shared data, and is not in it`,
+          `${newer.join(', ')}: replaced a link to the shared data, and is only on the local disk`,
           'copy what is needed to the management node, then remove it here',
         ),
       uncollected.length > 0 &&
@@ -113,7 +113,7 @@ export const dataChecks: readonly Check[] = [
         command: retireCommand({ shares }),
       }),
     );
-    return mergeFindings(ok('no host is waiting for any'), ...outdated);
+    return mergeFindings(ok('no host has outdated content'), ...outdated);
   }),
   check('data-mounts', 'nothing has been left mounted below the paths', (facts) => {
     settingsOrSkip(facts);
@@ -124,7 +124,7 @@ export const dataChecks: readonly Check[] = [
       remedy`a stop of the management node unmounts what is in the shared data; by hand: ${{ command: 'mount --make-rprivate PATH && umount --recursive PATH' }}`,
     );
   }),
-  check('data-covered', 'the shared data covers no mount of this node', (facts) => {
+  check('data-covered', 'the shared data hides no mount of this node', (facts) => {
     settingsOrSkip(facts);
     const mounts = valueOrSkip(facts.coveredMounts);
     if (mounts.length === 0) return ok('none is covered');
@@ -133,7 +133,7 @@ export const dataChecks: readonly Check[] = [
       'copy the content into the shared data; then unmount it on both nodes, and remove it from /etc/fstab or disable its mount unit',
     );
   }),
-  check('data-holders', 'no process has to be ended to free the shared disk', (facts) => {
+  check('data-holders', 'no process has to be killed to release the shared disk', (facts) => {
     settingsOrSkip(facts);
     const processes = valueOrSkip(facts.diskHolders);
     if (processes.length === 0) return ok('no mount namespace holds it');
@@ -147,7 +147,7 @@ export const dataChecks: readonly Check[] = [
     const paths = valueOrSkip(facts.paths);
     const obstacles = paths.flatMap(({ obstacle }) => obstacle ?? []);
     if (obstacles.length === 0) return ok(paths.map(({ path }) => path).join(', '));
-    return problem(obstacles.join('; '), 'the management node cannot start on this node before it is gone');
+    return problem(obstacles.join('; '), 'the management node cannot start on this node until that is fixed');
   }),
   check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (facts) => {
     requireTables(facts);

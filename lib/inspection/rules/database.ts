@@ -33,7 +33,7 @@ export const databaseChecks: readonly Check[] = [
   check('database-answers', "xCAT's tables can be read from this node", (facts) => {
     const { database } = settingsOrSkip(facts);
     if (facts.role !== 'active') {
-      if (database === 'sqlite') throw new NotApplicable('SQLite is read on the management node alone');
+      if (database === 'sqlite') throw new NotApplicable('SQLite can only be read on the active node');
       if (registeredCluster(facts).situation.activeNode === undefined)
         throw new NotApplicable('there is no management node now');
     }
@@ -49,7 +49,7 @@ export const databaseChecks: readonly Check[] = [
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
     requireActive(facts);
     const out = valueOrSkip(facts.withoutAccess);
-    if (out.length === 0) return ok('all of them have');
+    if (out.length === 0) return ok('all have access');
     const advice = 'run xcatha-setup here again: it gives them access';
     const found = out.map(({ name, addresses }) => `${name} (${addresses.join(', ')})`).join(', ');
     const canMove = out.every(({ kind }) => kind === 'service');
@@ -59,8 +59,8 @@ export const databaseChecks: readonly Check[] = [
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no settings for it');
     const { problem: why, risks } = valueOrSkip(facts.databaseAnswer);
     if (why !== undefined) throw new NotApplicable('it does not answer, see database-answers');
-    if (risks.length === 0) return ok('no setting that risks data');
-    const advice = 'what was written last is lost with the power: set it back to the default of the server';
+    if (risks.length === 0) return ok('no setting risks data loss');
+    const advice = 'a power cut loses the latest writes: restore the server default of that setting';
     return warning(risks.slice(0, 3).join(', '), advice);
   }),
   check('database-files', 'all files of the database move with the management node', (facts) => {
@@ -71,7 +71,7 @@ export const databaseChecks: readonly Check[] = [
       'the other node does not have them: stop the database, move them into its data directory, and remove the setting or link',
     );
   }),
-  check('database-version', 'the version of the database server fits the data', (facts) => {
+  check('database-version', 'the version of the database server matches the data', (facts) => {
     if (settingsOrSkip(facts).database === 'sqlite') throw new NotApplicable('SQLite has no server');
     const why = valueOrSkip(facts.databaseMisfit);
     const version = valueIfKnown(facts.versions)?.databaseVersion;

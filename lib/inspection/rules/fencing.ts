@@ -55,7 +55,7 @@ export const fencingChecks: readonly Check[] = [
       );
     }
     return mergeFindings(
-      ok(devices.join(', ') || 'each node has a watchdog that ends it by itself (SBD without a disk)'),
+      ok(devices.join(', ') || 'each node has a watchdog for self-fencing (diskless SBD)'),
       powerLossNote(fencing, clusterNodes),
       ...gaps.map((gap) =>
         problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
@@ -101,7 +101,7 @@ export const fencingChecks: readonly Check[] = [
         const mayRunThere = host !== undefined && more.length === 0 && !device.bannedFrom.includes(host);
         return mayRunThere ? [{ resource: device.id, node: host }] : [];
       });
-    if (own.length === 0) return ok('each is kept off the node that it fences');
+    if (own.length === 0) return ok('each is banned from the node that it fences');
     const bans = own.map((ban) => ({ ban }));
     return warning(
       `may run on the node that it fences: ${listText(own.map(({ resource }) => resource))}`,
@@ -124,7 +124,7 @@ export const fencingChecks: readonly Check[] = [
       ...pingParameter(cluster.cib),
     });
     return warning(
-      'when the two nodes lose each other, each may fence the other at once',
+      'when the two nodes lose contact, each may fence the other at once',
       remedy`an active node that has lost its network may fence the healthy node: ${commands}`,
     );
   }),
@@ -215,7 +215,7 @@ function staleAddressFinding({ devices }: Fencing, { settings }: Facts): Finding
   }));
   return problem(
     `${listText(stale.map(({ id, params }) => `${id} has ip=${params.ip}`))}, but the virtual address is ${settings.ip}`,
-    remedy`when the two nodes lose each other, both fence at once: ${commands}`,
+    remedy`when the two nodes lose contact, both fence at once: ${commands}`,
   );
 }
 

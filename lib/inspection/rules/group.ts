@@ -57,14 +57,14 @@ export const groupChecks: readonly Check[] = [
     const { cib } = registeredCluster(facts);
     const again = 'run xcatha-setup again, on any node: it fixes this without an outage';
     if (!findResource(cib, network.name)) {
-      const evidence = `${services.name} runs them, as xcatha registered it before`;
+      const evidence = `${services.name} runs them, as in earlier releases of xcatha`;
       return warning(evidence, `they wait for the database and xcatd, and are restarted with them: ${again}`);
     }
     const missing = missingConstraints(cib, network.name, shareddata.name);
     if (missing.length > 0) {
       return problem(
         `${missing.join(' and ')} of ${network.name} and ${shareddata.name}`,
-        `it may run where the data is not: ${again}`,
+        `it may run on a node without the data: ${again}`,
       );
     }
     const shared = servicesOfBoth(cib);
@@ -105,7 +105,7 @@ export const groupChecks: readonly Check[] = [
     if (missing.length === 0) return ok(`after and with ${orderOf(cib, groupId)?.attributes.first}`);
     return problem(
       `${missing.join(' and ')} of ${groupId} and ${told ?? mounted[0]?.[0]}`,
-      `the group may start where the data is not: run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`,
+      `the group may start on a node without the data: run xcatha-setup again with --after ${told ?? mounted[0]?.[0]}`,
     );
   }),
   deviceCheck,
@@ -121,7 +121,7 @@ export const groupChecks: readonly Check[] = [
       strange.length > 0 &&
         problem(
           `may run on ${listText(strange)}, where xcatha-setup has not run`,
-          'xcatd would come up there on tables of its own: run xcatha-setup there, or keep the group off with --nodes',
+          'xcatd would start on the local database there: run xcatha-setup there, or keep the group off with --nodes',
         ),
       banned.length > 0 && bannedNodesFinding(facts),
     );

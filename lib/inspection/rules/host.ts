@@ -18,7 +18,7 @@ export type OwnRuns = Pick<Facts, 'atWork' | 'unfinished' | 'removing'>;
 /** Reports a run of xcatha-setup that is in progress on this node, or was interrupted. Throws if that cannot be determined. */
 export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Finding | undefined {
   if (atWork !== undefined) {
-    return warning(`xcatha-setup is at work on this node (process ${atWork})`, 'wait for it, then check again');
+    return warning(`xcatha-setup is running on this node (process ${atWork})`, 'wait for it, then check again');
   }
   if (valueOrSkip(removing)) {
     return problem('a removal on this node was interrupted', remedy`finish it: ${{ command: 'xcatha-setup remove' }}`);
@@ -63,7 +63,7 @@ export const hostChecks: readonly Check[] = [
   }),
   check('time-synchronised', 'the clock is synchronised', ({ time }) => {
     const { synchronised } = valueOrSkip(time);
-    if (synchronised === undefined) throw new NotApplicable('timedatectl does not say whether the clock is kept');
+    if (synchronised === undefined) throw new NotApplicable('timedatectl does not report synchronisation');
     if (synchronised) return ok('NTPSynchronized=yes');
     return warning(
       'the kernel says that the clock is not synchronised',

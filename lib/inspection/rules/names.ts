@@ -38,7 +38,7 @@ export const nameChecks: readonly Check[] = [
       if (unresolved) return unresolved;
       const isThere = addressesOfName(hosts, name).some((address) => sameIp(address, ip));
       if (isThere || facts.role === 'active') return ok(`${ip} ${name}`);
-      return warning(`/etc/hosts has no ${name}`, `add it, on both nodes alike: ${ip} ${name}`);
+      return warning(`/etc/hosts has no ${name}`, `add this line on both nodes: ${ip} ${name}`);
     },
   ),
   check('hostname', 'the active node has the virtual host name, the passive node its own', (facts) => {
@@ -49,10 +49,7 @@ export const nameChecks: readonly Check[] = [
     const hasVirtualName = hostname.toLowerCase().split('.')[0] === virtual.toLowerCase().split('.')[0];
     if (hasVirtualName === (facts.role === 'active')) return ok(hostname);
     return hasVirtualName
-      ? warning(
-          `this node is not the management node and has its host name, ${hostname}`,
-          `hostname "$(cat /etc/hostname)"`,
-        )
+      ? warning(`this node is passive but has the virtual host name, ${hostname}`, `hostname "$(cat /etc/hostname)"`)
       : warning(`the host name is ${hostname}, expected ${virtual}`, `hostname ${virtual}; find out who changed it`);
   }),
   check('names-resolver', 'the virtual address can be the first name server', (facts) => {

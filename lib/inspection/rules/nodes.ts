@@ -90,7 +90,7 @@ export const nodeChecks: readonly Check[] = [
     const commands = different.map(({ advice }) => advice);
     return warning(different.map(({ text }) => text).join('; '), [
       ...commands,
-      'then run xcatha-setup again where you did',
+      'then rerun xcatha-setup on each changed node',
     ]);
   }),
   check('nodes-interfaces', "the interfaces that xCAT's tables name exist on all nodes", (facts) => {
@@ -161,7 +161,7 @@ export function versionFinding(facts: Facts, only?: keyof Versions): Finding {
 function recordsOf(facts: Facts): readonly NodeRecord[] {
   const clusterNodes = valueIfKnown(facts.cluster)?.clusterNodes;
   const records = storageOrSkip(facts).records.filter(({ node }) => clusterNodes?.includes(node) ?? true);
-  if (records.length === 0) throw new NotApplicable('no node has left its record on the shared directory');
+  if (records.length === 0) throw new NotApplicable('no node has written its record to the shared directory');
   return records;
 }
 

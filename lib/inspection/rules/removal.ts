@@ -58,13 +58,13 @@ export function removalProblem(place: RemovalState): Finding | undefined {
     if (place.peerMount) return peerMountProblem(directory, place.peerMount, node);
     const start = registered ? remedy`the management node here: ${{ start: groupId }}` : 'its resource here';
     const advice = remedy`it is probably not mounted on ${node}; where the cluster mounts it, start ${start}, else mount it, and run this again; to see what is there now: ${{ command: `findmnt --target ${directory}` }}; ${lostStorageAdvice}`;
-    return problem(`${directory} holds no data set, and that of this node, ${set}, should be there`, advice);
+    return problem(`${directory} holds no data set, but this node's data set, ${set}, should be there`, advice);
   }
   if (!registered) return undefined;
   const holder = active ?? lastOwner;
   if (holder === undefined) {
     return problem(
-      `nothing in ${directory} says which node was the management node last`,
+      `nothing in ${directory} says which node was last active`,
       remedy`start it on the node that is to keep the data: ${{ start: groupId }}; then run this again there`,
     );
   }

@@ -191,7 +191,7 @@ function survivorFinding(cluster: Cluster, replication: Replication): Finding | 
   if (disk === undefined || (disk === 'UpToDate' && fencedBy === undefined)) return undefined;
   const others = listText(replicaNodes(cluster).filter((name) => name !== node));
   const reasons: Record<string, string> = {
-    UpToDate: `was fenced (${fencedBy}) when ${others} went on without it`,
+    UpToDate: `was fenced (${fencedBy}) when ${others} continued without it`,
     Consistent: `may be outdated, which only a connection to ${others} can rule out`,
     Outdated: 'is outdated',
   };
@@ -199,7 +199,7 @@ function survivorFinding(cluster: Cluster, replication: Replication): Finding | 
   const otherwise = reason ? 'accept the loss of the latest changes' : 'restore a backup';
   return problem(
     `the management node must not start on ${node}: its copy of DRBD ${replication.resource} ${reason ?? `is unusable (${disk})`}`,
-    `bring ${others} back, which loses nothing; only if that data is gone for good, ${otherwise}: see "An outdated survivor" in ${drbdGuide}`,
+    `bring ${others} back, which loses nothing; only if that data is permanently lost, ${otherwise}: see "An outdated survivor" in ${drbdGuide}`,
   );
 }
 

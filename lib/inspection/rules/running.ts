@@ -76,7 +76,7 @@ export const runningChecks: readonly Check[] = [
       if (owner?.state !== 'held') return ok('no owner, and the group does not run');
       return warning(
         `held by ${owner.node}, and the group does not run`,
-        'the next start takes it over, with fencing at once, without it after owner_timeout (30 s)',
+        'the next start takes it over: at once with fencing, otherwise after owner_timeout (30 s)',
       );
     }
     if (situation.nodes.some(({ name, unclean }) => unclean && name === node)) {

@@ -24,7 +24,7 @@ export const serviceChecks: readonly Check[] = [
         ? ok(units.map(({ unit }) => unit).join(', '))
         : problem(
             `enabled at boot: ${listText(enabled)}`,
-            remedy`often by an upgrade; they would run beside the management node: ${{ command: `systemctl disable ${enabled.join(' ')}` }}`,
+            remedy`an upgrade often enables them; they would run outside the cluster: ${{ command: `systemctl disable ${enabled.join(' ')}` }}`,
           ),
       ...valueOrSkip(facts.starters).managed.flatMap(managedUnitStarters),
     );
@@ -36,11 +36,11 @@ export const serviceChecks: readonly Check[] = [
       if (running.length === 0) return ok(`stopped: ${units.map(({ unit }) => unit).join(', ')}`);
       return problem(
         `run outside of the cluster: ${listText(running)}`,
-        remedy`xcatd works here on tables of its own, DHCP and DNS answer wrongly: ${{ command: `systemctl stop ${running.join(' ')}` }}`,
+        remedy`xcatd uses the local database here, and DHCP and DNS give wrong answers: ${{ command: `systemctl stop ${running.join(' ')}` }}`,
       );
     }
     const services = valueOrSkip(facts.services);
-    if (services.length === 0) throw new NotApplicable('the agent xcat-services has started none yet');
+    if (services.length === 0) throw new NotApplicable('the agent xcat-services has not started any service yet');
     const wrong = services.flatMap(({ problem: why }) => why ?? []);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
     const advice = 'see xcat-services in docs/exit-reasons.md, and the status of the unit in systemd';
@@ -53,7 +53,7 @@ export const serviceChecks: readonly Check[] = [
     if (services.missing.length === 0) return ok([...new Set(services.running.map(({ name }) => name))].join(', '));
     return problem(
       `not installed: ${packagesText(services.missing)}`,
-      'install what is missing; to give a service up, add it to the parameter except of its resource',
+      'install what is missing; to do without a service, add it to the parameter except of its resource',
     );
   }),
   check('services-flush', 'recent writes survive a power cut', (facts) => {
@@ -122,7 +122,7 @@ export const serviceSettingChecks: readonly Check[] = [
         warning('without nfsdcld, NFSv4 clients lose their locks', 'install or unmask nfsdcld.service'),
       isNfs(valueIfKnown(facts.storage)?.type) &&
         warning(
-          'the shared directory is itself on NFS, and Linux keeps no locks on what it exports again',
+          'the shared directory is itself on NFS, and Linux does not support locks on an NFS re-export',
           'let clients mount from that NFS server directly',
         ),
       attach === 'symlink' &&

@@ -45,7 +45,7 @@ export function sharePathProblem(text: string, { directory, database, shares }: 
     ...(data?.files ?? []).filter((file) => file !== rotationFile),
   ]);
   return (
-    overlap(hostPaths, 'needed by each host for itself') ??
+    overlap(hostPaths, 'specific to each host') ??
     overlap([directory], 'the shared directory') ??
     overlap([...standardPaths(database), ...ofServices, ...shares], 'shared already')
   );

@@ -38,7 +38,7 @@ export const storageChecks: readonly Check[] = [
     const isLittle = freeBytes < lowBytes || (freeInodes !== undefined && freeInodes < lowInodes);
     return isLittle ? warning(evidence, advice) : ok(evidence);
   }),
-  check('storage-type', 'its file system suits xCAT and a database', (facts) => {
+  check('storage-type', 'its file system is suitable for xCAT and a database', (facts) => {
     const { type } = directoryOrSkip(facts);
     const found = fileSystemProblem(type, settingsOrSkip(facts).database);
     if (!found) return ok(type);
@@ -56,7 +56,7 @@ export const storageChecks: readonly Check[] = [
   }),
   check('storage-shared', 'it is storage that the other node can see', (facts) => {
     const { ownFileSystem, manifest, type } = directoryOrSkip(facts);
-    if (ownFileSystem === undefined) return ok(`a ${type} file system of its own`);
+    if (ownFileSystem === undefined) return ok(`a separate ${type} file system`);
     const { directory } = settingsOrSkip(facts);
     const advice = 'is the shared storage mounted? The other node does not see what is written there now';
     return (manifest ? warning : problem)(`${directory} is on ${ownFileSystem}`, advice);
@@ -65,7 +65,7 @@ export const storageChecks: readonly Check[] = [
 
 function directoryOrSkip(facts: Facts) {
   const storage = storageOrSkip(facts);
-  if (storage.kind !== 'directory') throw new NotApplicable('the shared directory is not there');
+  if (storage.kind !== 'directory') throw new NotApplicable('the shared directory does not exist');
   return storage;
 }
 
@@ -101,7 +101,7 @@ export function accessFindings(directory: string, { writable, mode }: DirectoryF
       ? ok(seen)
       : problem(`${directory} has ${seen}`, `the web server and tftp cannot read through it: chmod o+x ${directory}`),
     isOpenToAll(mode)
-      ? problem(`every user may replace what is in ${directory} (${seen})`, `chmod go-w ${directory}`)
+      ? problem(`any user can replace files in ${directory} (${seen})`, `chmod go-w ${directory}`)
       : ok(''),
   ];
 }

@@ -159,7 +159,7 @@ function noQuorumFinding({ cib, situation }: GroupState, corosync: string | unde
     : `fencing is off, so first make sure that ${names} is switched off`;
   return problem(
     'this part of the cluster has no quorum, so it starts nothing',
-    remedy`start ${names}, or repair the network, whose links this shows: ${{ command: 'corosync-cfgtool -s' }}; or go on without ${names} (${effect}): ${{ command }}`,
+    remedy`start ${names}, or repair the network; to see its links: ${{ command: 'corosync-cfgtool -s' }}; or continue without ${names} (${effect}): ${{ command }}`,
   );
 }
 

@@ -34,7 +34,7 @@ export const upgradeChecks: readonly Check[] = [
       remedy`install ${pending.server} on the other node too, then run on this node: ${{ command: pending.command }}`,
     );
   }),
-  check('upgrade-unattended', 'unattended upgrades leave the cluster and the database server alone', (facts) => {
+  check('upgrade-unattended', 'unattended upgrades exclude the cluster and the database server', (facts) => {
     const packages = valueOrSkip(facts.unattended);
     if (packages.length === 0) return ok('unattended-upgrades is off, or excludes them');
     const entries = packages.map((name) => `"${name}";`).join(' ');

@@ -18,7 +18,7 @@ export const networkChecks: readonly Check[] = [
     const [place] = places;
     if (!isActive(facts)) {
       if (!place) return ok(`${ip} is on no interface`);
-      const advice = 'two hosts answer for it: ip address delete it here, and find out who added it';
+      const advice = 'two hosts answer for it: remove it here with ip address delete, and find out who added it';
       return problem(placesText(places), advice);
     }
     if (!place)

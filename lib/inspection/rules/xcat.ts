@@ -49,7 +49,7 @@ export const xcatChecks: readonly Check[] = [
       'check /etc/xcat/cfgloc: this is not the right data',
     );
   }),
-  check('tables-address', "xCAT's tables name the virtual address, and no address of one node alone", (facts) =>
+  check('tables-address', "xCAT's tables name the virtual address, not the address of a single node", (facts) =>
     mergeFindings(attributesFinding(facts), uncorrectableFinding(facts), oneHostFinding(facts)),
   ),
   check('boot-files', 'no boot or installation file names a single host', (facts) => {
@@ -76,7 +76,7 @@ export const xcatChecks: readonly Check[] = [
     if (domain) return ok(domain);
     return warning(
       'site.domain is not set',
-      remedy`without it there is no DNS of xCAT, and named is left alone: ${{ command: 'chdef -t site domain=DOMAIN' }}`,
+      remedy`without it xCAT provides no DNS, and named is not managed: ${{ command: 'chdef -t site domain=DOMAIN' }}`,
     );
   }),
   check('policy-trust', 'both nodes and the management node are trusted', (facts) => {
@@ -150,7 +150,7 @@ function tablesOrSkip(facts: Facts): Tables {
 
 function wrongText({ table, object, attribute, found, wanted }: AttributeChange): string {
   const where = table === 'site' ? 'site' : `${table} ${object}`;
-  const kind = attribute === 'master' && !isIPv4(found) ? ', which is no address' : '';
+  const kind = attribute === 'master' && !isIPv4(found) ? ', which is not an IPv4 address' : '';
   const why = attribute === 'conserver' ? " (with goconserver, rcons asks for root's password)" : '';
   return `${where}: ${attribute} is ${redact(found) || 'empty'}${kind}, expected ${redact(wanted) || 'empty'}${why}`;
 }

@@ -153,7 +153,7 @@ export function succeedsWithoutFencing(fencing: Fencing, level: Level): boolean 
  */
 export function whyConsentIsUnsafe(fencing: Fencing, node: string, self: string): string | undefined {
   // When a node fences itself, Pacemaker takes the result of the first device for that of the whole level.
-  if (isSameNode(node, self)) return 'no node fences itself; another one has to';
+  if (isSameNode(node, self)) return 'a node does not fence itself; another node must do it';
   const levels = levelsFor(fencing, node).filter((level) => hasArbiter(fencing, level));
   if (levels.length === 0) return `${node} has no fencing level in which a device follows the arbiter`;
   const isReal = (device: Device | undefined): boolean => device?.isEnabled === true && actsOnTarget(device);

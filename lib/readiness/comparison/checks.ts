@@ -74,7 +74,7 @@ function compareWithEach(
   isForTakeover: boolean,
 ): DetailedFinding {
   if ('why' in facts.comparison && facts.comparison.applies !== false)
-    throw new NotApplicable(`this node could not be listed, see ${reportingId}`);
+    throw new NotApplicable(`the files of this node could not be listed, see ${reportingId}`);
   const { own, others } = valueOrSkip(facts.comparison);
   const { node, situation } = clusterOrSkip(facts);
   const peers = others.filter((peer) => 'listing' in peer);

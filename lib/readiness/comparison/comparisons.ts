@@ -35,11 +35,11 @@ export const comparisons: readonly HostComparison[] = [
     "xCAT's files and the services' configuration are the same on all nodes",
     takeoverFileFinding,
   ),
-  takeover('nodes-forwarding', 'IP forwarding is set alike on all nodes', forwardingFinding),
-  takeover('nodes-routes', "all nodes reach xCAT's networks alike", routeFinding),
-  takeover('nodes-time', 'all nodes would give compute nodes the time', timeFinding),
-  warning('nodes-jobs', "xCAT's scheduled jobs run on the active node, whichever it is", jobFinding),
-  warning('nodes-own-copy', "nothing has been written to a passive node's own copy of a shared path", ownCopyFinding),
+  takeover('nodes-forwarding', 'IP forwarding is the same on all nodes', forwardingFinding),
+  takeover('nodes-routes', "all nodes have equivalent routes to xCAT's networks", routeFinding),
+  takeover('nodes-time', 'all nodes would serve NTP to compute nodes', timeFinding),
+  warning('nodes-jobs', "xCAT's scheduled jobs run on whichever node is active", jobFinding),
+  warning('nodes-own-copy', "nothing has been written to a passive node's local copy of a shared path", ownCopyFinding),
   note('nodes-other-files', 'the other local files and the packages have been compared', otherFileFinding),
 ];
 

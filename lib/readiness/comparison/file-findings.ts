@@ -118,7 +118,7 @@ function fromTables(
   const wanted = partOf(scope);
   const late = [own, other].find((host) => !isDeepStrictEqual(partOf(host.scope), wanted));
   return late
-    ? { ...nothing, pending: [`${late.node} has not yet listed what the tables name now`] }
+    ? { ...nothing, pending: [`${late.node} has not yet listed the files that the tables now name`] }
     : compareSection(pair, section, isMeant);
 }
 

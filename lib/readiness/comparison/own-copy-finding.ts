@@ -15,8 +15,8 @@ export function ownCopyFinding({ own, other, activeNode }: Pair): Finding {
     if (count === 0) return [{ severity: 'skipped', evidence: `${node} is still searching` }, ...gaps];
     const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
     const command = transferCommand(node, activeNode ?? (node === own.node ? other : own).node, ownCopy);
-    const advice = remedy`the shared data does not have these writes; on ${node}, bring them over: ${command}; what remains is older than the shared file: compare the two`;
-    return [warning(`written to the own copy of ${node}: ${names}`, advice), ...gaps];
+    const advice = remedy`the shared data does not have these writes; on ${node}, copy them: ${command}; what remains is older than the shared file: compare the two`;
+    return [warning(`written to the local copy on ${node}: ${names}`, advice), ...gaps];
   });
   if (findings.length === 0) throw new NotApplicable('no passive node has reported yet');
   return mergeFindings(...findings);

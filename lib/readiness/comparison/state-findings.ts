@@ -32,7 +32,7 @@ export function forwardingFinding({ own, other, activeNode, isForTakeover, isExe
   const advice = 'compute nodes that route through the management node need it on every node';
   return warning(
     texts.join(', '),
-    remedy`${advice}: set it alike in /etc/sysctl.d, then run ${{ command: 'sysctl --system' }}`,
+    remedy`${advice}: give it the same value in /etc/sysctl.d, then run ${{ command: 'sysctl --system' }}`,
   );
 }
 
@@ -115,7 +115,7 @@ export function timeFinding(pair: Pair): Finding {
     const lost = networks.filter((network) => serving.servesTime?.[network] && !silent.servesTime?.[network]);
     if (lost.length === 0) return undefined;
     return warning(
-      `${serving.node} gives the time to ${sampleText(lost)}, and ${silent.node} does not`,
+      `${serving.node} serves NTP to ${sampleText(lost)}, and ${silent.node} does not`,
       remedy`on ${silent.node}, give chronyd the same allow and local lines, restart it, and see ${{ command: 'chronyc tracking' }}`,
     );
   };

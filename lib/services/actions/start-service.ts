@@ -105,11 +105,11 @@ export async function generateAndStart(
     return await startService(service, site, 'madeAnew', { ...context, deadline: deadline.reserving(kept) });
   } catch (error) {
     if (!(error instanceof Failure && error.id === 'make-failed')) throw error;
-    log.warning(`${service.name} is started on the configuration that it has`);
+    log.warning(`${service.name} is started with its existing configuration`);
     try {
       await bringUp(service, site, 'asItIs', deadline);
     } catch (again) {
-      log.warning(`${service.name} does not run on that one either: ${messageOf(again)}`);
+      log.warning(`${service.name} fails with its existing configuration too: ${messageOf(again)}`);
       throw error;
     }
     return { ...withRunningUnits(service), outdated: error.message };

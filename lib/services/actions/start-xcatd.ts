@@ -64,7 +64,7 @@ async function tryStart(
   // A restart cannot end a lock, so that is no standstill of xcatd.
   const lookForLock = async () => {
     const why = await whyDatabaseWaits();
-    if (why?.id === 'db-locked' && !lock) log.warning(`the start of xcatd waits: ${why.message}`);
+    if (why?.id === 'db-locked' && !lock) log.warning(`the start of xcatd is delayed: ${why.message}`);
     lock = why?.id === 'db-locked' ? new Failure(why.id, why.message) : undefined;
     if (lock) endStandstill('xcatd');
   };
@@ -126,7 +126,7 @@ async function databaseWaitFailure(deadline: Deadline): Promise<Failure | undefi
   if (!lines.slice(-15).some(({ text }) => isWaiting.test(text))) return undefined;
   const databaseHost = await hostInCfgloc(deadline).catch(() => undefined);
   const where = databaseHost === undefined ? '' : ` on ${databaseHost}`;
-  const advice = 'look whether that one answers, and at /etc/xcat/cfgloc';
+  const advice = 'check that server and /etc/xcat/cfgloc';
   return new Failure('xcatd-waits', `xcatd does not start: it waits for its database${where}; ${advice}`);
 }
 

@@ -137,6 +137,6 @@ export function chooseDhcp(
   const other = wanted === 'isc' ? 'kea' : 'isc';
   if (isInstalled(wanted) || !isInstalled(other)) return { backend: wanted };
   const source = asked?.trim().toLowerCase() === wanted ? 'site.dhcpbackend says so' : `usual on ${name}`;
-  const why = xcatKnowsKea() ? source : 'the only one that this xCAT knows';
+  const why = xcatKnowsKea() ? source : 'the only one that this xCAT supports';
   return { backend: other, note: `DHCP by ${other}: ${wanted} (${why}) is not installed on this node` };
 }

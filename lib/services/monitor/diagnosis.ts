@@ -126,7 +126,7 @@ export const resourceTable: readonly Row<ResourceFacts>[] = [
     reason: ({ elsewhere }) => elsewhere.join('; '),
   },
   {
-    when: 'A takeover has set an edit aside',
+    when: 'A takeover has reverted a rejected edit',
     ids: ['config-replaced'],
     reason: ({ replaced }) => replaced.join('; '),
   },

@@ -120,7 +120,7 @@ export function portProblem(
     const holder = ports.map((port) => holderText(protocol, port)).find((found) => found !== undefined);
     if (holder) return new Failure('port-taken', `${name}: ${text} is held by ${holder}; stop it`);
     if (portOf && listenersAmong(pids).length > 0)
-      return new Failure('site-changed', `${name} runs, but not on ${text}, where the site table sends the nodes`);
+      return new Failure('site-changed', `${name} runs, but not on ${text}, which the site table tells nodes to use`);
     return new Failure('service-down', `${name}: no process listens on ${text}`);
   }
   return undefined;

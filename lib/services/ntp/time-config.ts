@@ -78,7 +78,7 @@ async function install(saved: Saved, { daemon, unit, path }: TimeService, deadli
     await restartUnit(unit, deadline.within(restartMs));
     log.info(`${path} is the configuration that makentp wrote for the management node`);
   } catch (error) {
-    log.warning(`this node keeps its own ${path}, because that of makentp does not work here: ${messageOf(error)}`);
+    log.warning(`this node keeps its own ${path}, because the one from makentp fails here: ${messageOf(error)}`);
     await restoreOwnFiles(overrideName);
     await restartUnit(unit, deadline.within(restartMs));
   }

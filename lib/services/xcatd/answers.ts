@@ -43,7 +43,7 @@ export function databaseProblem(
     return new Failure('wrong-data', `xcatd works on ${inUse.engine}, expected ${database}; check /etc/xcat/cfgloc`);
   }
   if (databaseHost === undefined || inUse.host === databaseHost) return undefined;
-  const text = `xcatd works on the database of host ${inUse.host}, /etc/xcat/cfgloc says ${databaseHost}`;
+  const text = `xcatd uses the database on host ${inUse.host}, /etc/xcat/cfgloc says ${databaseHost}`;
   return new Failure('wrong-data', text);
 }
 

@@ -78,7 +78,7 @@ async function requestOf(given: Options, journal: Journal, deadline: Deadline): 
   }
   const isEmpty = Object.values(request).flat().length === 0;
   if (!journal.unfinished) {
-    if (isEmpty) throw new Refusal(['give what is to be retired: --share PATH, --unit NAME or --extra-vip ADDRESS']);
+    if (isEmpty) throw new Refusal(['specify what to retire: --share PATH, --unit NAME or --extra-vip ADDRESS']);
     return request;
   }
   const { retire: interrupted } = journal.options;

@@ -41,7 +41,7 @@ interface StopMemo {
 export const stop: Step<StopMemo, Retirement> = {
   id: 'retire-stop',
   name: 'the stop of resources',
-  title: () => 'what is retired is not in use',
+  title: () => 'the items to retire are not in use',
   applies: ({ registered, paths }) => registered.units.length + paths.length > 0,
 
   async check(context) {
@@ -78,10 +78,10 @@ function stopMemo({ journal }: Retirement): StopMemo | undefined {
 export const start: Step<never, Retirement> = {
   id: 'retire-start',
   name: 'the start of resources',
-  title: () => 'what was stopped for the copy runs again',
+  title: () => 'the resources stopped for the copy run again',
   applies: (context) =>
     context.paths.length > 0 || (context.request.shares.length > 0 && stopMemo(context) !== undefined),
-  check: async () => StepPlan.todo('start what stays in the cluster'),
+  check: async () => StepPlan.todo('start the remaining resources'),
   run: ({ context }) => resume(stopMemo(context)?.resources ?? []),
 };
 
@@ -89,7 +89,7 @@ export const start: Step<never, Retirement> = {
 export const unregister: Step<never, Retirement> = {
   id: 'retire-cluster',
   name: 'the cluster configuration',
-  title: () => 'the cluster does not have what is retired',
+  title: () => 'the retired items are removed from the cluster',
   applies: ({ request, cluster }) => isAnyRegistered(request, cluster.cib),
 
   async check(context) {
@@ -98,7 +98,7 @@ export const unregister: Step<never, Retirement> = {
     if (foreign.length > 0) {
       const ids = foreign.map(({ attributes }) => attributes.id).join(', ');
       return StepPlan.impossible(
-        `these constraints of your own name what is retired: ${ids}; delete or change them first`,
+        `these constraints of your own refer to the items to retire: ${ids}; delete or change them first`,
       );
     }
     const staying = stayingShares(context, cluster.cib);
@@ -158,7 +158,7 @@ async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Pro
 export const records: Step<never, Retirement> = {
   id: 'retire-records',
   name: 'the records',
-  title: () => "xcatha's records do not list what is retired",
+  title: () => "xcatha's records do not list the retired items",
 
   async check(context) {
     const { directory, journal, storage, isActive } = context;
@@ -170,7 +170,7 @@ export const records: Step<never, Retirement> = {
     const isListedHere = !isDeepStrictEqual([options, past], [context.options, journal.past]);
     if (plan.length === 0 && !isListedHere) return StepPlan.done('none does');
     const backup = storage && isActive ? await lastBackupFile(directory).read(Deadline.in(recordMs)) : undefined;
-    const warnings = backup ? [`a restore of ${backup.path} would bring back what is retired: make a new backup`] : [];
+    const warnings = backup ? [`a restore of ${backup.path} would undo the retirement: make a new backup`] : [];
     return { ...StepPlan.todo(...plan, "write this node's journal"), warnings };
   },
 

@@ -217,7 +217,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     const plan = StepPlan.todo(
       ...(database === 'sqlite' ? [] : [`${cfglocFile}: host=${to.ip}`]),
       `xcat-vip: ip=${to.ip} hostname=${to.hostname}`,
-      `Pacemaker restarts ${groupId}: all services are away while it stops and starts, for longer than in a move`,
+      `Pacemaker restarts ${groupId}: all services are down while it stops and starts, for longer than in a move`,
       `replace ${from.hostname} (${from.ip}) ${listText(places)}`,
     );
     const later = `afterwards, run xcatha-setup on ${listText(others)}, to correct its /etc/hosts and its ssh socket`;

@@ -51,7 +51,7 @@ export const preCopyBack: RemovalStep = {
         : '';
     return StepPlan.todo(
       `copy ${sizeText(size)} to ${stagingPath('PATH')}, while all services run`,
-      `then all services are away for ${outageText(outageSeconds, size)}${later}`,
+      `then all services are down for ${outageText(outageSeconds, size)}${later}`,
     );
   },
 
@@ -95,7 +95,7 @@ export const copyBack: RemovalStep = {
 
   async check(context) {
     const { takesData, manifest, directory, attachments, set } = context;
-    if (context.withoutStorage) return StepPlan.unneeded('it is given up (--without-storage)');
+    if (context.withoutStorage) return StepPlan.unneeded('the data is abandoned (--without-storage)');
     if (context.isElsewhere) return StepPlan.unneeded('it was copied back to the last active node');
     if (!manifest && savedProgress(set)) return StepPlan.done('all data has been copied');
     if (!manifest && context.journal.pastMemo('drbd')) return StepPlan.unneeded('the DRBD disk is not mounted here');

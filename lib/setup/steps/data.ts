@@ -109,8 +109,8 @@ export const preCopyData: Step<PreCopyMemo> = {
     return StepPlan.todo(
       `copy ${sizeText(size)} to ${incomingDirectory(directory, node)}, while all services run`,
       staysStopped(context)
-        ? 'then all services are away until the last node is set up; --serve-at-once avoids that'
-        : `then xcatd is away for ${ofXcatd} in all, and DNS, DHCP, TFTP and HTTP for ${outageText(outageSeconds.network)}`,
+        ? 'then all services are down until the last node is set up; --serve-at-once avoids that'
+        : `then xcatd is down for ${ofXcatd} in all, and DNS, DHCP, TFTP and HTTP for ${outageText(outageSeconds.network)}`,
     );
   },
 
@@ -282,7 +282,7 @@ async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataMemo>
   await stopUnits(await runningSiteUnits(context));
   await stopServices(context.database, kept);
   if (replacesTftp)
-    await startTftp(site).catch((error: unknown) => warn(`TFTP is away with xcatd: ${messageOf(error)}`));
+    await startTftp(site).catch((error: unknown) => warn(`TFTP is down while xcatd is stopped: ${messageOf(error)}`));
   await pauseLoggers(context.shares, Deadline.in(smallMs));
 }
 

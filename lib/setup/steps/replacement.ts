@@ -31,7 +31,7 @@ export const admission: Step = {
     // The first node has admitted the nodes that it banned. Only a database server cares whether an address has changed since.
     const isSecond = banned.includes(node) && records.filter((record) => record !== former).length === 1;
     if (isSecond && (database === 'sqlite' || activeOn === undefined))
-      return StepPlan.done("the first node's set-up has entered it");
+      return StepPlan.done("the first node's set-up has added it");
     const later = 'once the management node runs, run xcatha-setup there';
     if (activeOn === undefined)
       return { ...StepPlan.unneeded(later), warnings: [`xCAT does not know ${node} yet: ${later}`] };

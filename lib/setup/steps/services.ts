@@ -262,7 +262,7 @@ export const keepServicesRunning: RemovalStep = {
     if (!context.takesData) return StepPlan.unneeded('xCAT does not stay on this node');
     return StepPlan.todo(
       'keep the /etc/hosts entries, the configuration of makentp, and the root ssh key that compute nodes accept',
-      'save a file that loses content by that as NAME.xcatha-before',
+      'back up any file that loses content as NAME.xcatha-before',
       'keep the configuration, zones and leases of DNS, DHCP and consoles, and replace the virtual addresses in them',
       ...(await remainingMentions(context).catch((error: unknown) => [
         `look there for other mentions of them: ${messageOf(error)}`,
@@ -347,7 +347,7 @@ export const restoreUnits: RemovalStep = {
 
 function whyWithheld({ takesData, withoutStorage }: RemovalContext): string {
   if (takesData) return 'xCAT now uses the other console server';
-  return withoutStorage ? 'the data here is from before the set-up' : 'another host keeps xCAT';
+  return withoutStorage ? 'the data here is from before the set-up' : 'xCAT stays on another host';
 }
 
 function runs(unit: string): boolean {

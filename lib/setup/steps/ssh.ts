@@ -97,7 +97,7 @@ export const removeSsh: RemovalStep = {
   title: ({ node }) => `${node} has only its own ssh host keys`,
 
   async check() {
-    if (!existsSync(sshDirectory)) return StepPlan.unneeded('the set-up installed no others');
+    if (!existsSync(sshDirectory)) return StepPlan.unneeded('the set-up installed no other keys');
     return StepPlan.todo(`systemctl disable --now ${sshSocket}`, `remove ${sshDirectory}`);
   },
 

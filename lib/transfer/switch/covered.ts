@@ -54,7 +54,7 @@ export async function collectCovered(
     if (staying.length === 0) forgetListings([path, source]);
     else
       io.warn(
-        `${writersText(staying)}, which the shared data now covers: when it has ended, run xcatha-setup here to copy what it wrote`,
+        `${writersText(staying)}, which the shared data now hides: after it exits, run xcatha-setup here to copy what it wrote`,
       );
   }
 }

@@ -135,7 +135,7 @@ export const quietSeeds: readonly Seed[] = [
   },
   {
     id: 'data-attached',
-    evidence: /still lead.* \/tftpboot$/,
+    evidence: /still attached.* \/tftpboot$/,
     on: 'passive',
     make: 'mv /tftpboot /tftpboot.away; ln -s /shared/xcat/tftpboot /tftpboot',
     undo: 'rm /tftpboot; mv /tftpboot.away /tftpboot',

@@ -154,7 +154,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
     t.same(await writer.lost(active), [], `all of ${writer.acknowledged.length} acknowledged writes are there`);
     await active.run(['crm_verify', '-L']);
     const { from, why, events } = await site.lastMove(active);
-    t.match({ from, why }, { from: dead.name, why: /: the cluster had lost it/ });
+    t.match({ from, why }, { from: dead.name, why: /: contact with it was lost/ });
     t.same(events.slice(0, 3), ['lost', 'fenced', 'address']);
   });
 
@@ -171,7 +171,7 @@ export function lifecycleTests({ without = [], before = {}, afterwards = {}, ...
       await waitUntil(async () => (await probeResult(back, member)) !== undefined, 120_000, `${member} was probed`);
       t.equal(await probeResult(back, member), 7, `the probe of ${member} said that it does not run there`);
     }
-    const knowsCause = async () => (await site.lastMove(back)).why.endsWith('the cluster had lost it');
+    const knowsCause = async () => (await site.lastMove(back)).why.endsWith('contact with it was lost');
     await t.resolves(waitUntil(knowsCause, 120_000, 'the node that was down shows the cause of the failover'));
     t.same(await daemons(), pids, 'xcatd and DNS were not restarted');
     const holders = observer.observations

@@ -43,7 +43,7 @@ export const hostEdits = ({ ntp }: Names): readonly HostEdit[] => [
     what: 'chronyd serves the nodes',
     make: `${append('/etc/chrony/chrony.conf', 'allow 10.88.0.0/24\nlocal stratum 10')}; systemctl restart ${ntp}`,
     id: 'nodes-time',
-    named: /mn1 gives the time to 10\.88\.0\.0\/24, and mn2 does not/,
+    named: /mn1 serves NTP to 10\.88\.0\.0\/24, and mn2 does not/,
   },
   {
     what: "rsyslog files the nodes' logs",

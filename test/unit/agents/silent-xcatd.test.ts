@@ -73,5 +73,5 @@ test('a start reports a database lock, and is not retried after a stall', async 
   t.notMatch(mn1.log(), /try 1 of/);
   world.why = async () => lock;
   t.match(await start({ CRM_meta_timeout: '12000', retries: '1' }), { code: 1, reason: /^\[db-locked\] session 4711/ });
-  t.match(mn1.log(), /the start of xcatd waits: session 4711 holds a lock/);
+  t.match(mn1.log(), /the start of xcatd is delayed: session 4711 holds a lock/);
 });

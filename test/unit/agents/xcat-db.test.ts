@@ -50,7 +50,7 @@ test('start puts the database unit under cluster control, and stop returns it to
 
 test('start fails if the server exits at once, and stop cleans up', async (t) => {
   const mn1 = node(t, []);
-  t.match(await mn1.run(agent, 'start', parameters), { code: 1, reason: /^\[db-down\].*ended after its start/ });
+  t.match(await mn1.run(agent, 'start', parameters), { code: 1, reason: /^\[db-down\].*exited after it started/ });
   t.match(await mn1.run(agent, 'monitor', parameters), { code: 1, reason: /^\[db-down\]/ });
   t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.strictSame(mn1.files(), files);

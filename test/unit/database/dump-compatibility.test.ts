@@ -35,7 +35,10 @@ test('a dump that the installed server cannot load is refused', async (t) => {
     const here = { xcatVersion: '2.19.0', distribution: 'debian 12', databaseVersion: installed };
     return (await dumpProblems({ path, backup }, async () => ({ known: here }))).join();
   };
-  t.match(await problem('postgresql', '15', '14'), 'it is of PostgreSQL 15, and this node has 14: install version 15');
+  t.match(
+    await problem('postgresql', '15', '14'),
+    'it is from PostgreSQL 15, and this node has 14: install version 15',
+  );
   t.match(await problem('postgresql', '10', '9.6'), 'PostgreSQL 10');
   const create = (locale: string) =>
     `CREATE DATABASE xcatdb WITH TEMPLATE = template0 ENCODING = 'UTF8' LOCALE = '${locale}';\n`;

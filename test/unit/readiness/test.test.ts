@@ -330,7 +330,7 @@ test("the advice for a blocked port has firewalld's commands, if it is firewalld
     'firewall-cmd a; firewall-cmd b',
   );
   for (const other of [{ known: { commands: [] } }, { why: 'firewalld does not run', applies: false }])
-    t.match(await advice(other), /^let in the compute nodes, and mn2/);
+    t.match(await advice(other), /^allow traffic from the compute nodes, and from mn2/);
 });
 
 test('the firewall may close the port of a database that no service node uses', async (t) => {

@@ -89,7 +89,7 @@ test('values that crm, pcs or the network would misinterpret are refused', async
     t.match(problemsOf({ ...good, directory }), [/^--shared-directory .* must be printable ASCII/], directory);
   }
   t.strictSame(problemsOf({ ...good, directory: '/shared/x-1_2.3@site:a+b=c%' }), []);
-  t.match(problemsOf({ ...good, hostname: '1234' }), [/^--hostname "1234" .* not of digits alone/]);
+  t.match(problemsOf({ ...good, hostname: '1234' }), [/^--hostname "1234" .* not only digits/]);
   t.match(problemsOf({ ...good, ping: '10.0.0.1,10.0.0.100' }), [/^--ping .* must not name the virtual address/]);
 });
 

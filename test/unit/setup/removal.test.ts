@@ -35,7 +35,7 @@ test('a removal is allowed on the other node once the first has copied the data 
 
 test('a removal is refused if the shared directory is not mounted or holds another data set', async (t) => {
   const nobody = printed(removalProblem)({ ...here, found: undefined, active: undefined, lastOwner: undefined });
-  t.match(nobody, /^\/shared\/xcat holds no data set, and that of this node, set-1, should be there/);
+  t.match(nobody, /^\/shared\/xcat holds no data set, but this node's data set, set-1, should be there/);
   t.match(nobody, /where the cluster mounts it, start the management node here: .* g-xcat; else mount it/);
   // Mounting the disk on both nodes would corrupt it.
   t.match(

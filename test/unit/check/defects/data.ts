@@ -80,7 +80,7 @@ export const dataDefects: readonly Defect[] = [
   {
     id: 'data-newer',
     state: 'warning',
-    evidence: /\/install\.xcatha-newer: came into the place of a link/,
+    evidence: /\/install\.xcatha-newer: replaced a link to the shared data/,
     look: ({ paths }) => ({
       paths: {
         known: ('known' in paths ? paths.known : []).map((one) => ({

@@ -65,10 +65,10 @@ export const databaseDefects: readonly Defect[] = [
   {
     id: 'database-version',
     state: 'problem',
-    evidence: /of PostgreSQL 15/,
+    evidence: /from PostgreSQL 15/,
     look: (good) => ({
       settings: good.settings && { ...good.settings, database: 'postgresql' },
-      databaseMisfit: { known: 'data is of PostgreSQL 15' },
+      databaseMisfit: { known: 'data is from PostgreSQL 15' },
     }),
     also: ['data-set', 'nodes-agree', 'database-cfgloc', 'xcatd-answers'],
   },

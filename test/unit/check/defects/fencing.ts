@@ -32,7 +32,7 @@ export const fencingDefects: readonly Defect[] = [
   {
     id: 'fencing-devices',
     state: 'problem',
-    evidence: /^mn2 has no fencing level, so the cluster takes fence-xcatha for a device/,
+    evidence: /^mn2 has no fencing level, so the cluster treats fence-xcatha as its fencing device/,
     edits: inCib(/<fencing-level id="level-mn2"[^>]*>/, ''),
     also: ['fencing-tie'],
   },

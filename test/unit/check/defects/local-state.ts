@@ -31,7 +31,7 @@ export const localStateDefects: readonly Defect[] = [
   warning('nodes-routes', /^10\.99\.0\.0\/16 is routed via 10\.88\.0\.250 on mn2 and has no route on mn1/, {
     comparison: comparison({ routes: [] }),
   }),
-  warning('nodes-time', /^mn2 gives the time to 10\.88\.0\.0\/24, and mn1 does not/, {
+  warning('nodes-time', /^mn2 serves NTP to 10\.88\.0\.0\/24, and mn1 does not/, {
     comparison: comparison({ servesTime: { '10.88.0.0/24': false } }),
   }),
   warning('nodes-jobs', /^only mn1 has prune\.timer/, {
@@ -39,7 +39,7 @@ export const localStateDefects: readonly Defect[] = [
       jobs: [{ file: 'prune.timer', place: 'prune.timer', id: 'a', digest: 'b', isForXcat: true }],
     }),
   }),
-  warning('nodes-own-copy', /^written to the own copy of mn1: \/install\/a\.rpm/, {
+  warning('nodes-own-copy', /^written to the local copy on mn1: \/install\/a\.rpm/, {
     comparison: comparison({ ownCopy: { files: ['/install/a.rpm'], count: 1, isSearched: true } }),
   }),
   {

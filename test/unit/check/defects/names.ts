@@ -24,7 +24,7 @@ export const namesDefects: readonly Defect[] = [
   {
     id: 'hostname',
     state: 'warning',
-    evidence: /has its host name/,
+    evidence: /has the virtual host name/,
     on: 'passive',
     look: names({ hostname: 'xcatmn' }),
   },

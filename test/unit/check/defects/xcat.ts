@@ -14,7 +14,12 @@ export const xcatDefects: readonly Defect[] = [
     evidence: /master is 10\.88\.0\.1, expected/,
     look: site({ master: '10.88.0.1' }),
   },
-  { id: 'tables-address', state: 'problem', evidence: /xcatmn, which is no address/, look: site({ master: 'xcatmn' }) },
+  {
+    id: 'tables-address',
+    state: 'problem',
+    evidence: /xcatmn, which is not an IPv4 address/,
+    look: site({ master: 'xcatmn' }),
+  },
   {
     id: 'tables-address',
     state: 'problem',

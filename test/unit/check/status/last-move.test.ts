@@ -55,7 +55,7 @@ test('a fencing that a start has requested is attributed to its agent', async (t
 test('stonith_admin --confirm is not given as the cause of a move', async (t) => {
   const lost = { what: 'lost', subject: 'mn2', at: at - 1800, exact: true } as const;
   const move = lastMove([operation('mn1', 'start', at)], [{ ...fenced, by: 'a human' }], 'mn1', [lost]);
-  t.match(move?.why, /^mn2 was confirmed to be off by an administrator \(.*\): the cluster had lost it$/);
+  t.match(move?.why, /^mn2 was confirmed to be off by an administrator \(.*\): contact with it was lost$/);
 });
 
 test('a fencing does not explain the last move if the group has moved twice since', async (t) => {
@@ -247,7 +247,7 @@ test('the cause and timeline of each move are derived from a recorded log', asyn
       '12:56:00',
       'mn1',
       'mn2',
-      /^mn2 was fenced .*: the cluster had lost it$/,
+      /^mn2 was fenced .*: contact with it was lost$/,
       'lost 0.0 → fenced 1.4 → address 2.7 → data 4.5 → database 4.9 → DNS 15.1 → xcatd 15.1',
     ],
   ];
@@ -324,7 +324,7 @@ test('only a constraint that leads away from the node explains a move', async (t
 test('after the fencing history is cleaned up, the log still has the fencing', async (t) => {
   t.match(lastMoveAt('12:56:00', 'mn1'), {
     from: 'mn2',
-    why: 'mn2 was fenced (reboot by mn1, 2026-12-17 12:54:41): the cluster had lost it',
+    why: 'mn2 was fenced (reboot by mn1, 2026-12-17 12:54:41): contact with it was lost',
   });
 });
 
@@ -382,7 +382,7 @@ test("the scheduler's reason for a fencing takes precedence over the loss of the
     return lastMove([operation('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', notices);
   };
   t.match(reported('fs-xcat failed there'), { from: 'mn2', why: /: fs-xcat failed there$/ });
-  t.match(reported('peer is no longer part of the cluster'), { from: 'mn2', why: /: the cluster had lost it$/ });
+  t.match(reported('peer is no longer part of the cluster'), { from: 'mn2', why: /: contact with it was lost$/ });
   t.equal(reported('peer has not been seen by the cluster')?.from, undefined, 'it may not have been the active node');
 });
 
@@ -396,7 +396,7 @@ test('a node fenced because it never joined is not reported as lost', async (t) 
     from: undefined,
     why: /^the cluster started without mn2, which was fenced /,
   });
-  t.match(reported(notice('joined', 'mn2', 201), began, lost), { from: 'mn2', why: /: the cluster had lost it$/ });
+  t.match(reported(notice('joined', 'mn2', 201), began, lost), { from: 'mn2', why: /: contact with it was lost$/ });
 });
 
 test('the fencing of a passive node is not the cause of a start', async (t) => {
@@ -438,7 +438,7 @@ test('a quick reboot of the only running node is not reported as a move from the
     from: undefined,
     why: 'the cluster started without mn2, which was fenced (reboot by mn1, 2026-11-25 04:06:25)',
   });
-  t.match(reported('member'), { from: 'mn2', why: /the cluster had lost it$/ }, 'a member was lost');
+  t.match(reported('member'), { from: 'mn2', why: /contact with it was lost$/ }, 'a member was lost');
 });
 
 /** How mn2, which has rejoined since, reports the start on mn1 if mn1 has published a move. */
@@ -462,7 +462,7 @@ test('a node that was down while the active node rebooted does not report a move
 });
 
 test('a node that was down shows the move that the active node has published, if that is the current one', async (t) => {
-  const why = 'mn2 was fenced: the cluster had lost it';
+  const why = 'mn2 was fenced: contact with it was lost';
   t.equal((await seenAfterRejoin({ why })).why, why);
   t.match((await seenAfterRejoin({ why, at: at - 600 })).why, /^cause unknown/, 'an earlier move');
   t.match((await seenAfterRejoin({ why }, 'mn2')).why, /^cause unknown/, 'a move to another node');

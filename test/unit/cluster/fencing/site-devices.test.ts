@@ -254,7 +254,7 @@ test('each level has its own arbiter, since Pacemaker runs a device only once in
   t.match(fencingGap(readFencing(earlier), 'mn2', '')?.evidence, 'level 2 is never tried, since fence-xcatha has run');
   const { changes, model } = registration(earlier);
   t.same(changes, [
-    'add fence-xcatha-2 (fence_xcatha), the same for a further level',
+    'add fence-xcatha-2 (fence_xcatha), the arbiter for another fencing level',
     'change fencing level 2 for mn2 from fence-xcatha,pdu to fence-xcatha-2,pdu',
   ]);
   const copy = Object.fromEntries(

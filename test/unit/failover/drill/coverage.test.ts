@@ -34,7 +34,7 @@ test('an untested service is listed, unless it is excluded, not installed or an 
   const { unasked } = await coverage(t, 'xcatd ntp', 'xcatd ntp', 'named,conserver');
   t.strictSame(unasked, [
     { service: 'goconserver', detail: 'mn2 does not report it as running' },
-    { service: 'ntp', detail: 'it did not serve the time before the drill' },
+    { service: 'ntp', detail: 'it did not answer NTP requests before the drill' },
   ]);
 });
 

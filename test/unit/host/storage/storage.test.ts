@@ -93,7 +93,7 @@ test('a child that has exited, or whose pid was reused, does not count as hung',
 test('an expired write request is not carried out, and leaves nothing behind', async (t) => {
   const shared = fixture(t);
   const path = join(shared, 'file');
-  t.match(serve({ op: 'write', path, text: 'late' }, uptimeSeconds() - 1), { error: /too old/ });
+  t.match(serve({ op: 'write', path, text: 'late' }, uptimeSeconds() - 1), { error: /had expired/ });
   t.equal(readFileSync(path, 'utf8'), 'text');
   t.strictSame(readdirSync(shared), ['file']);
 });

@@ -46,7 +46,7 @@ test("the virtual host name must not be a cluster node's name or localhost", asy
   t.equal(of('xcatmn'), undefined);
   t.match(of('mn2'), /is the name of the cluster node mn2/);
   t.match(of('MN1.cluster.example'), /cluster node mn1/);
-  t.match(of('localhost'), /of every host itself/);
+  t.match(of('localhost'), /of the loopback address/);
 });
 
 test('a name that /etc/hosts gives another address is refused', async (t) => {

@@ -15,7 +15,7 @@ test('the plan summarises the adopted xCAT data in one line', async (t) => {
     '212 nodes defined (rows: nodelist 212, site 40); last changed 2026-12-16 17:02 UTC',
   );
   t.equal(inventoryText({ nodes: 0, rows: { site: 38 } }), 'no node defined (rows: site 38)');
-  t.match(inventoryText(undefined), /cannot be told/);
+  t.match(inventoryText(undefined), /contents are unknown/);
 });
 
 test('a node is refused if its own xCAT has many more nodes than the shared one', async (t) => {

@@ -140,7 +140,10 @@ test('an outdated survivor says why it does not start, and advises nothing that 
     mon: (text: string) => text.replace('</resources>', `$&${failure}`),
   } as const;
   const cases: [Pair, RegExp][] = [
-    [{ drbd: `Secondary ${disconnected}`, cib: fenced }, /was fenced .* when mn2 went on without it.*accept the loss/],
+    [
+      { drbd: `Secondary ${disconnected}`, cib: fenced },
+      /was fenced .* when mn2 continued without it.*accept the loss/,
+    ],
     [{ drbd: 'Secondary Outdated Connecting Off DUnknown' }, /is outdated/],
     [{ drbd: 'Secondary Consistent Connecting Off DUnknown' }, /may be outdated/],
     [{ drbd: 'Secondary Inconsistent Connecting Off DUnknown' }, /is unusable \(Inconsistent\).*restore a backup/],

@@ -49,7 +49,7 @@ test('a topology in which no real device follows the arbiter is refused, and rep
     t.match(whyConsentIsUnsafe(fencing, 'mn2', 'mn1'), /mn2/, levels.join(''));
     t.match(fencingGap(fencing, 'mn2', '')?.evidence, /mn2/);
   }
-  t.match(whyConsentIsUnsafe(await withLevels(...ownLevels), 'MN1', 'mn1'), /no node fences itself/);
+  t.match(whyConsentIsUnsafe(await withLevels(...ownLevels), 'MN1', 'mn1'), /a node does not fence itself/);
 });
 
 test('a level is reported as a fencing gap if one of its devices cannot fence the node', async (t) => {

@@ -37,7 +37,7 @@ test('files that were not compared are reported as such, not as equal or missing
   const earlier = { ...scope, tables: { ...scope.tables, sources: [] } };
   t.match(await result('nodes-synclists', comparison({ scope: earlier }, { synclists: {} })), {
     state: 'skipped',
-    evidence: 'not all files were compared: mn1 has not yet listed what the tables name now',
+    evidence: 'not all files were compared: mn1 has not yet listed the files that the tables now name',
   });
   const behind = comparison(withSection('services', { files: {}, isBehind: true }));
   t.match(await result('nodes-files', behind), { state: 'skipped', evidence: 'mn1 is still reading its files' });
@@ -59,7 +59,7 @@ test('the readiness test is told why a comparison is incomplete', async (t) => {
   t.same(pending(comparison(withSection('other', { files: {}, isBehind: true })).known), [], 'a note is not awaited');
   const later = { ...scope, tables: { ...scope.tables, named: ['/srv/new'] } };
   t.same(pending(comparison({ isActive: true, scope: later }).known), [
-    'mn2 has not yet listed what the tables name now',
+    'mn2 has not yet listed the files that the tables now name',
   ]);
   const unread = { scope: { ...scope, tables: undefined } };
   t.same(pending({ ...comparison(unread).known, own: listing(unread) }), ["mn1 has not read xCAT's tables"]);

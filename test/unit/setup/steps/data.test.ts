@@ -70,7 +70,7 @@ test('a resumed run of release e528c78 makes the preliminary copy, unless its da
   await context.journal.note('data', memo);
   t.match(await preCopyData.check(context), {
     state: 'todo',
-    plan: [/^copy .* in 2 files .* while all services run$/, /xcatd is away for about 30 s .* DNS, .* about 15 s$/],
+    plan: [/^copy .* in 2 files .* while all services run$/, /xcatd is down for about 30 s .* DNS, .* about 15 s$/],
   });
   await context.journal.note('data', { ...memo, moved: [path] });
   t.match(await preCopyData.check(context), { state: 'done' });

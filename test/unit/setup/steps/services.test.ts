@@ -85,7 +85,7 @@ for (const where of ['first', 'second'] as const)
   for (const unit of ['goconserver', 'conserver'])
     test(`a removal leaves ${unit} off on the ${where} host, if the other one keeps xCAT`, async (t) => {
       const { rotation, ...state } = await restored(t, unit, where);
-      const warnings = [`left stopped and disabled, because another host keeps xCAT: ${unit}`];
+      const warnings = [`left stopped and disabled, because xCAT stays on another host: ${unit}`];
       t.strictSame(state, { running: ['named'], isEnabled: false, warnings });
       if (unit === 'goconserver') t.equal(rotation, rule('systemctl reload goconserver.service'), 'no signal to PID 0');
     });
