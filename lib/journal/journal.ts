@@ -139,6 +139,11 @@ export class Journal {
     return this.text.entries.find((entry) => entry.step === step);
   }
 
+  /** What a step has noted in this run. */
+  memo<Memo>(step: StepId): Memo | undefined {
+    return this.entry(step)?.memo as Memo | undefined;
+  }
+
   /** The first memo that a step saved in an earlier, completed run. Earlier releases had a step "xcat". */
   pastMemo<Memo>(step: StepId | 'xcat'): Memo | undefined {
     return this.text.past.find((entry) => entry.step === step)?.memo as Memo | undefined;

@@ -84,7 +84,7 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
       refuseProblems(problem(`${stored.first} was set up with --drbd`, 'give --drbd on both nodes'));
     return undefined;
   }
-  const memo = interrupted?.entry('drbd')?.memo as DrbdMemo | undefined;
+  const memo = interrupted?.memo<DrbdMemo>('drbd');
   const hasFormatted = memo?.isFormatted;
   const candidate = { node, ownSet: localSet(), begunSet: interrupted?.set, hasFormatted, isRegistered };
   refuseProblems(partProblem(stored, candidate));

@@ -72,10 +72,7 @@ function isAttached(directory: string, path: string): boolean {
  */
 function presentShares({ options, cluster, manifest, interrupted }: ShareFacts) {
   if (options.restore) return { present: [...options.restore.shares], linked: [] };
-  const copied =
-    manifest?.paths ??
-    (interrupted?.entry('data')?.memo as { readonly moved: readonly string[] } | undefined)?.moved ??
-    [];
+  const copied = manifest?.paths ?? interrupted?.memo<{ readonly moved: readonly string[] }>('data')?.moved ?? [];
   const extra = (paths: readonly string[]) => paths.filter((path) => !standardPaths(options.database).includes(path));
   const parameters = registeredParameters(cluster.cib)?.[shareddata.name];
   if (!parameters) return { present: extra(copied), linked: [] };

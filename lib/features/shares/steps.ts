@@ -73,7 +73,7 @@ export const shares: Step<SharesMemo> = {
         ? StepPlan.done("copied together with xCAT's data")
         : StepPlan.todo("copy them together with xCAT's data", ...singleFileNote(context.shares));
     }
-    const memo = journal.entry('shares')?.memo as SharesMemo | undefined;
+    const memo = journal.memo<SharesMemo>('shares');
     if (newShares.length === 0) {
       return memo && !journal.isDone('shares')
         ? StepPlan.todo('start the resources that an interrupted run stopped')

@@ -80,7 +80,7 @@ export const units: Step<never, Retirement> = {
 
 /** The retired units that ran on this node when the run began, in start order. */
 export function runningUnits({ registered, cluster, node, journal }: Retirement): readonly string[] {
-  const noted = journal.entry('retire-stop')?.memo as Pick<UnitsMemo, 'running'> | undefined;
+  const noted = journal.memo<Pick<UnitsMemo, 'running'>>('retire-stop');
   const runs = (id: string) => cluster.situation.units.some((one) => one.id === id && one.nodes.includes(node));
   return noted?.running ?? registered.units.filter(({ id }) => runs(id)).map(({ name }) => name);
 }

@@ -130,7 +130,7 @@ function disablingPlan(starters: Starters): string[] {
  * Returns the site's units that the step "data" stopped. This step records them too, so that a removal can tell them from xCAT's services.
  */
 function stoppedForCopy({ journal, units: all }: SetupContext): string[] {
-  const stopped = (journal.entry('data')?.memo as Pick<UnitsMemo, 'running'> | undefined)?.running ?? [];
+  const stopped = journal.memo<Pick<UnitsMemo, 'running'>>('data')?.running ?? [];
   return stopped.filter((unit) => isTrigger(unit) || all.some(({ name }) => name === unit));
 }
 

@@ -1,5 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import { applyPatch, backUpCib, type Draft, draftPatch, merge, verifyDraft } from '../../cluster/change/draft';
+import {
+  applyPatch,
+  backUpCib,
+  type Draft,
+  deleteElements,
+  draftPatch,
+  merge,
+  verifyDraft,
+} from '../../cluster/change/draft';
 import { startAgain } from '../../cluster/change/resource-settings';
 import { namesAny } from '../../cluster/change/unregister';
 import { shareddata } from '../../cluster/configuration/resources';
@@ -16,8 +24,8 @@ import { pastWithoutUnits, runningUnits, stayingOrders } from '../../features/un
 import { resumeLoggers } from '../../host/programs/loggers';
 import { storageFacts } from '../../inspection/facts/shared-directory';
 import { Deadline } from '../../ocf/deadline';
-import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
-import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
+import { clusterAtRest, queryCib } from '../../pacemaker/access';
+import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../runner/step';
 import { attachedBy } from '../../xcat/attached';
 import { lastBackupFile } from '../../xcat/records/last-backup';
@@ -71,18 +79,14 @@ async function resume(resources: readonly string[]): Promise<void> {
   await startAgain(resources);
 }
 
-function stopMemo({ journal }: Retirement): StopMemo | undefined {
-  return journal.entry('retire-stop')?.memo as StopMemo | undefined;
-}
-
 export const start: Step<never, Retirement> = {
   id: 'retire-start',
   name: 'the start of resources',
   title: () => 'the resources stopped for the copy run again',
-  applies: (context) =>
-    context.paths.length > 0 || (context.request.shares.length > 0 && stopMemo(context) !== undefined),
+  applies: ({ paths, request, journal }) =>
+    paths.length > 0 || (request.shares.length > 0 && journal.memo(stop.id) !== undefined),
   check: async () => StepPlan.todo('start the remaining resources'),
-  run: ({ context }) => resume(stopMemo(context)?.resources ?? []),
+  run: ({ context }) => resume(context.journal.memo<StopMemo>(stop.id)?.resources ?? []),
 };
 
 /** One patch takes everything out of the cluster. From then on the run can only be finished (see rollbackProblem). */
@@ -143,15 +147,14 @@ function constraintsOn(context: Retirement, cib: Cib): Record<'own' | 'foreign',
 }
 
 async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
-  const remove = (name: string, id = '') =>
-    runToolOk('cibadmin', ['--delete', '--xml-text', `<${name} id="${id}"/>`], draft.access);
   const orders = stayingOrders(context, cib);
-  for (const { name, attributes } of constraintsOn(context, cib).own) {
-    const order = orders.find(({ id }) => id === attributes.id);
-    if (order) await merge(draft, `<${name} id="${order.id}" first="${order.first}"/>`);
-    else await remove(name, attributes.id);
+  for (const constraint of constraintsOn(context, cib).own) {
+    const order = orders.find(({ id }) => id === constraint.attributes.id);
+    if (order) await merge(draft, `<${constraint.name} id="${order.id}" first="${order.first}"/>`);
+    else await deleteElements([constraint], draft.access);
   }
-  for (const id of resourceIds(context)) await remove('primitive', id);
+  const resources = resourceIds(context).flatMap((id) => findResource(cib, id) ?? []);
+  await deleteElements(resources, draft.access);
 }
 
 /** Takes what is retired out of every record from which a set-up, a backup or a removal would take it. */

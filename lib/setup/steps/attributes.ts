@@ -130,7 +130,7 @@ const runningNodesWarning =
 
 /** Returns the changes that this run has recorded, including those from before an interruption. */
 function changesIn({ journal }: SetupContext): AttributeChange[] {
-  const memo = journal.entry('attributes')?.memo as AttributesMemo | undefined;
+  const memo = journal.memo<AttributesMemo>('attributes');
   return memo?.attempts?.flatMap(({ changes }) => changes) ?? [];
 }
 

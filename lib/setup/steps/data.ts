@@ -1,13 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { runningSiteUnits, stopUnits } from '../../features/units/steps';
+import { runningSiteUnits, startUnits, stopUnits } from '../../features/units/steps';
 import { problem } from '../../findings/finding';
 import { remedy, undoRun } from '../../findings/remedy';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run, runOk } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { startUnit } from '../../host/programs/units';
 import {
   type AttachMode,
   type Attachment,
@@ -239,8 +238,7 @@ export const data: Step<DataMemo> = {
     await resumeLoggers(Deadline.in(smallMs));
     await stopTftp();
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
-    for (const unit of running)
-      await startUnit(unit, Deadline.in(120_000)).catch((error: unknown) => warn(messageOf(error)));
+    await startUnits(running, warn);
     if (!(await isOwnData(memo))) return forgetListings();
     await mergeBack(directory, moved, warn);
     forgetListings();
@@ -265,7 +263,7 @@ function pathsOf({ attachments }: SetupContext): string[] {
 }
 
 function movedPaths({ journal }: SetupContext): readonly string[] {
-  return (journal.entry('data')?.memo as DataMemo | undefined)?.moved ?? [];
+  return journal.memo<DataMemo>('data')?.moved ?? [];
 }
 
 async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: (text: string) => void): Promise<void> {

@@ -209,7 +209,7 @@ function consoleServerAmong(
   services: readonly ServiceInstance[],
   { journal }: SetupContext,
 ): ConsoleServer | undefined {
-  const ran = (journal.entry('data')?.memo as DataMemo | undefined)?.running ?? [];
+  const ran = journal.memo<DataMemo>('data')?.running ?? [];
   const servers = services.flatMap(({ name, units }) => (isConsoleServer(name) ? [{ name, units }] : []));
   return (servers.find(({ units }) => units.some((unit) => ran.includes(unit))) ?? servers.at(-1))?.name;
 }
