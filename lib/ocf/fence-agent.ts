@@ -1,4 +1,5 @@
 import type { AgentDefinition } from './agent';
+import type { AgentProcess } from './dispatch';
 import { messageOf } from './failure';
 import { type Log, openLog } from './log';
 import { type Parameter, type ParameterTable, type ParameterValues, parseParameters } from './parameters';
@@ -25,12 +26,7 @@ export interface FenceAgent<T extends ParameterTable = ParameterTable> {
 }
 
 /** The parts of the process that the fence agent uses. Tests supply their own. */
-export interface FenceAgentProcess {
-  readonly env: NodeJS.ProcessEnv;
-  readonly stdin: () => string;
-  readonly stdout: (text: string) => void;
-  readonly stderr: (text: string) => void;
-}
+export type FenceAgentProcess = Pick<AgentProcess, 'env' | 'stdout' | 'stderr'> & { readonly stdin: () => string };
 
 /** The long names of the short options that every fence agent has. */
 const letters: Readonly<Record<string, string>> = { o: 'action', n: 'plug' };

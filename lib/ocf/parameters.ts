@@ -74,10 +74,7 @@ export function parseParameters<T extends ParameterTable>(table: T, texts: Param
 }
 
 /** Separates out the invalid values of reloadable parameters, which actions ignore. */
-export function withoutBadReloadable(
-  table: ParameterTable,
-  texts: ParameterTexts,
-): { readonly usable: ParameterTexts; readonly ignored: string[]; readonly problems: string[] } {
+export function withoutBadReloadable(table: ParameterTable, texts: ParameterTexts) {
   const bad = Object.entries(table).filter(
     ([name, row]) => row.reloadable && texts[name] !== undefined && parameterProblem(row, texts[name]) !== undefined,
   );

@@ -5,12 +5,6 @@ import { knownName } from '../ocf/secrets';
 
 export const corosyncConf = '/etc/corosync/corosync.conf';
 
-/** A node of corosync's nodelist. */
-export interface CorosyncNode {
-  readonly name: string | undefined;
-  readonly address: string | undefined;
-}
-
 /** A section of corosync.conf, such as `nodelist.node`, with its own keys. The text outside of all sections has the path ''. */
 interface Section {
   readonly path: string;
@@ -46,7 +40,7 @@ export function corosyncValues(text: string, path: string): string[] {
 }
 
 /** The nodelist of a corosync.conf, usually this node's. */
-export function corosyncNodes(text = readLocalFile(corosyncConf) ?? ''): CorosyncNode[] {
+export function corosyncNodes(text = readLocalFile(corosyncConf) ?? '') {
   return parseSections(text)
     .filter(({ path }) => path === 'nodelist.node')
     .map(({ values }) => ({ name: knownName(values.get('name')), address: values.get('ring0_addr') }));

@@ -41,34 +41,10 @@ export interface ResourceStatus {
 }
 
 /** A failed action of a resource; also a monitor that returned "degraded" (190). */
-export interface FailedAction {
-  readonly resource: string;
-  readonly node: string;
-  /** start, stop, monitor, ... */
-  readonly task: string;
-  readonly code: number;
-  /** What the cluster calls the code, such as `not running`. */
-  readonly meaning: string;
-  /** The exit reason of the agent; may be empty. */
-  readonly reason: string;
-  /** A timestamp in Pacemaker's format. */
-  readonly at: string;
-  /** The interval of a recurring operation in ms, otherwise 0. */
-  readonly interval: number;
-  /** The call id, which distinguishes repeated failures of the same action on a node. */
-  readonly call: string;
-}
+export type FailedAction = Readonly<ReturnType<typeof failedAction>>;
 
 /** The fail count of a resource on a node. */
-export interface FailCount {
-  readonly resource: string;
-  readonly node: string;
-  /** INFINITY is 1000000. */
-  readonly count: number;
-  readonly migrationThreshold: number;
-  /** A timestamp in Pacemaker's format. */
-  readonly lastFailure: string;
-}
+export type FailCount = Readonly<ReturnType<typeof failCount>>;
 
 /** An entry of the fencing history. */
 export interface FencingEvent {
@@ -84,26 +60,10 @@ export interface FencingEvent {
   readonly at: string;
 }
 
+type Parsed = Awaited<ReturnType<typeof parseClusterState>>;
+
 /** What one call of crm_mon reports. */
-export interface ClusterState {
-  /** Cluster nodes, without remote and guest nodes. */
-  readonly nodes: readonly NodeStatus[];
-  /** Stopped ones only with --inactive. */
-  readonly resources: readonly ResourceStatus[];
-  /** The negative location scores, with rules, tags and patterns evaluated. `id` is that of the constraint or of its rule. */
-  readonly bans: readonly { readonly id: string; readonly resource: string; readonly node: string }[];
-  /** Whether the cluster has quorum or ignores its loss. */
-  readonly mayAct: boolean;
-  /** The DC's release, such as 2.1.5. */
-  readonly release: string | undefined;
-  readonly maintenanceMode: boolean;
-  readonly fencingEnabled: boolean;
-  readonly failures: readonly FailedAction[];
-  /** Unless called with --exclude=operations, crm_mon omits those of a resource that has no operation on record. */
-  readonly failCounts: readonly FailCount[];
-  /** The newest first. Successful events only with --fence-history=2. */
-  readonly fencing: readonly FencingEvent[];
-}
+export type ClusterState = { readonly [Part in keyof Parsed]: Readonly<Parsed[Part]> };
 
 /** Runs crm_mon with further options. @throws Failure `cluster-down`, `unreadable-xml`. */
 export async function clusterState(options: readonly string[] = [], access: ClusterAccess = {}): Promise<ClusterState> {
@@ -113,30 +73,37 @@ export async function clusterState(options: readonly string[] = [], access: Clus
 }
 
 /** Reads the output of `crm_mon --output-as=xml`. @throws Failure `unreadable-xml`. */
-export async function parseClusterState(text: string): Promise<ClusterState> {
+export async function parseClusterState(text: string) {
   const root = await parseXml(text, 'crm_mon');
   const dc = descendants(root, 'current_dc')[0]?.attributes ?? {};
   const options = descendants(root, 'cluster_options')[0]?.attributes ?? {};
   return {
+    /** Cluster nodes, without remote and guest nodes. */
     nodes: childrenOf(root, 'nodes')
       .flatMap((nodes) => childrenOf(nodes, 'node'))
       .filter(({ attributes: { type = 'member' } }) => type === 'member')
       .map(nodeStatus),
+    /** Stopped ones only with --inactive. */
     resources: descendants(root, 'resource').map(resourceStatus),
+    /** The negative location scores, with rules, tags and patterns evaluated. `id` is that of the constraint or of its rule. */
     bans: descendants(root, 'ban').map(({ attributes: { id = '', resource = '', node = '' } }) => ({
       id,
       resource,
       node,
     })),
+    /** Whether the cluster has quorum or ignores its loss. */
     mayAct: dc.with_quorum === 'true' || options['no-quorum-policy'] === 'ignore',
+    /** The DC's release, such as 2.1.5. */
     release: dc.version?.split('-')[0],
     maintenanceMode: isTrue(options['maintenance-mode']),
     // Pacemaker 3.0.2 renamed the property.
     fencingEnabled: isTrue(options['fencing-enabled'] ?? options['stonith-enabled']),
     failures: descendants(root, 'failure').map(failedAction),
+    /** Unless called with --exclude=operations, crm_mon omits those of a resource that has no operation on record. */
     failCounts: descendants(root, 'resource_history')
       .map(failCount)
       .filter(({ count }) => count > 0),
+    /** The newest first. Successful events only with --fence-history=2. */
     fencing: fencingEvents(root),
   };
 }
@@ -176,18 +143,24 @@ export function withoutInstance(id: string): string {
 }
 
 /** Names of operations are RESOURCE_TASK_INTERVAL; a resource's name may have underscores of its own. */
-function failedAction({ attributes }: XmlElement): FailedAction {
+function failedAction({ attributes }: XmlElement) {
   const key = attributes.op_key ?? attributes.id ?? '';
   const [, resource = key, task = '', interval = '0'] = /^(.*)_([a-z-]+)_(\d+)$/.exec(key) ?? [];
   return {
     resource,
     node: attributes.node ?? '',
+    /** start, stop, monitor, ... */
     task: attributes.task ?? task,
+    /** The interval of a recurring operation in ms, otherwise 0. */
     interval: Number(interval),
     code: Number(attributes.exitcode),
+    /** What the cluster calls the code, such as `not running`. */
     meaning: attributes.exitstatus ?? '',
+    /** The exit reason of the agent; may be empty. */
     reason: decodeEntities(attributes.exitreason ?? ''),
+    /** A timestamp in Pacemaker's format. */
     at: attributes['last-rc-change'] ?? '',
+    /** The call id, which distinguishes repeated failures of the same action on a node. */
     call: attributes.call ?? '',
   };
 }
@@ -199,13 +172,15 @@ export function decodeEntities(text: string): string {
   return text.replace(/&(quot|apos|lt|gt|amp);/g, (whole, name: string) => characters[name] ?? whole);
 }
 
-function failCount({ attributes, parent }: XmlElement): FailCount {
+function failCount({ attributes, parent }: XmlElement) {
   const score = (name: string) => Number(attributes[name]?.replace('INFINITY', '1000000'));
   return {
     resource: attributes.id ?? '',
     node: parent?.attributes.name ?? '',
+    /** INFINITY is 1000000. */
     count: score('fail-count'),
     migrationThreshold: score('migration-threshold'),
+    /** A timestamp in Pacemaker's format. */
     lastFailure: attributes['last-failure'] ?? '',
   };
 }

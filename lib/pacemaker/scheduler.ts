@@ -10,11 +10,7 @@ import { type ResourceStatus, resourceStatus } from './crm-mon';
 // Asks Pacemaker's scheduler what it would do, with crm_simulate on a copy of the CIB. The cluster is not touched.
 
 /** A location constraint for a single node. */
-export interface Location {
-  readonly rsc: string;
-  readonly node: string;
-  readonly score: string;
-}
+export type Location = Readonly<Record<'rsc' | 'node' | 'score', string>>;
 
 /** How the simulated cluster differs from the real one. */
 export interface Scenario {

@@ -12,14 +12,7 @@ interface Member {
 }
 
 /** The votes as corosync counts them now. */
-export interface Votes {
-  /** The votes that a partition needs; 1 with two_node. */
-  readonly quorum: number;
-  readonly expected: number;
-  readonly hasTieBreaker: boolean;
-  readonly deviceVotes: number;
-  readonly members: readonly Member[];
-}
+export type Votes = NonNullable<ReturnType<typeof parseVotes>>;
 
 /** Asks votequorum. Undefined if it does not answer. */
 export async function queryVotes(deadline: Deadline): Promise<Votes | undefined> {
@@ -27,7 +20,7 @@ export async function queryVotes(deadline: Deadline): Promise<Votes | undefined>
   return parseVotes((await run('corosync-quorumtool', ['-s', '-p', '-i'], { deadline, timeoutMs: 5000 })).stdout);
 }
 
-export function parseVotes(text: string): Votes | undefined {
+export function parseVotes(text: string) {
   const number = (label: string) => Number(new RegExp(`^${label}: +(\\d+)`, 'm').exec(text)?.[1]);
   const members = [...text.matchAll(/^ *([1-9]\d*) +(\d+) +(\S+)/gm)].map(([, id = '', votes, flags = '']): Member => {
     const device = flags.startsWith('A,V,') ? 'voting' : flags.startsWith('A,') ? 'not-voting' : 'absent';
@@ -35,6 +28,7 @@ export function parseVotes(text: string): Votes | undefined {
   });
   if (Number.isNaN(number('Quorum')) || members.length === 0) return undefined;
   return {
+    /** The votes that a partition needs; 1 with two_node. */
     quorum: number('Quorum'),
     expected: number('Expected votes'),
     hasTieBreaker: /^Flags:.*\bAutoTieBreaker\b/m.test(text),

@@ -48,19 +48,15 @@ interface Notes extends Edits {
   readonly formerTimeouts: Readonly<Record<string, string>>;
 }
 
-/** The model to load into this cluster, and how it differs from the current CIB. */
-export interface Reconciled extends Omit<Notes, 'formerTimeouts'> {
-  readonly model: ClusterModel;
-  /** Whether the group is not registered yet. */
-  readonly isNew: boolean;
-}
+/** The model to load into this cluster, and how it differs from the current CIB. `isNew`: the group is not registered yet. */
+export type Reconciled = ReturnType<typeof reconcile>;
 
 /**
  * Merges the administrator's settings on our objects into the model. Once registered, meta attributes and the times and attributes of
  * operations belong to the administrator, so only missing ones are added. Parameters that were given are set; all others are kept. @throws
  * Failure `id-taken` when one of our ids belongs to something else, `partly-registered`.
  */
-export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
+export function reconcile(model: ClusterModel, cib: Cib) {
   const notes: Notes = { changes: [], kept: [], outdated: [], merges: [], formerTimeouts: formerTimeouts(cib) };
   const group = findResource(cib, model.id);
   requireWholeGroup(model, cib, group);
@@ -87,7 +83,7 @@ export function reconcile(model: ClusterModel, cib: Cib): Reconciled {
   }
   const connectivity = model.connectivity && mergeRegistration(adaptPing(model.connectivity, cib), cib, notes);
   const properties = mergeProperties(model.properties, cib, notes);
-  const merged = { ...model, ...parts, meta, fences, arbiter, connectivity, properties };
+  const merged: ClusterModel = { ...model, ...parts, meta, fences, arbiter, connectivity, properties };
   const { formerTimeouts: _, ...differences } = notes;
   return { model: merged, isNew: group === undefined, ...differences };
 }

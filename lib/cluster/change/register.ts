@@ -53,13 +53,6 @@ export interface RegistrationPlan {
   readonly patch: string;
 }
 
-export interface RegistrationResult {
-  readonly changed: boolean;
-  readonly plan: RegistrationPlan;
-  /** The path of the CIB backup. */
-  readonly backup?: string;
-}
-
 /**
  * Determines what registering would change, by working on a copy of the CIB.
  * @throws Failure `bad-option` (2), `cluster-down`, `missing-program` (5), `nodes-unnamed`, `no-fencing`, `id-taken`, `partly-registered`,
@@ -110,11 +103,7 @@ export async function planRegistration(
  * Registers the group in one atomic step, after saving the CIB in `backups`. Does nothing if the cluster is up to date. @throws Failure as
  * planRegistration, and `not-registered` if the cluster does not show the change afterwards.
  */
-export async function register(
-  request: RegistrationRequest,
-  access: ClusterAccess = {},
-  backups?: string,
-): Promise<RegistrationResult> {
+export async function register(request: RegistrationRequest, access: ClusterAccess = {}, backups?: string) {
   const { drafted } = request;
   const isCurrent = drafted && configurationIn(drafted.before) === configurationIn((await queryCib(access)).text);
   const plan = isCurrent ? drafted : await planRegistration(request, access);

@@ -30,22 +30,13 @@ export interface UnregistrationRequest {
   readonly backups?: string;
 }
 
-export interface UnregistrationResult {
-  /** The ids of all that was removed: see ownedObjects. */
-  readonly removed: readonly string[];
-  readonly backup?: string | undefined;
-}
-
 /**
  * Removes the group from the cluster in one atomic step, with every constraint on it and everything that was registered for it. Fencing
- * devices and `fs-xcat` stay. Fencing levels that define an order of devices lose only the arbiter.
+ * devices and `fs-xcat` stay. Fencing levels that define an order of devices lose only the arbiter. Returns the ids of what it has removed.
  * @throws Failure `group-shared`, `group-running`, `cluster-wait` when it does not stop in time, `id-taken`, `cluster-down`,
  * `cluster-refused`.
  */
-export async function unregister(
-  request: UnregistrationRequest = {},
-  access: ClusterAccess = {},
-): Promise<UnregistrationResult> {
+export async function unregister(request: UnregistrationRequest = {}, access: ClusterAccess = {}) {
   const before = await queryCib(access);
   requireNoForeignResources(before);
   if (findGroup(before)) await ensureStopped(request.stopBy, access);

@@ -7,7 +7,7 @@ import {
   isArbiterId,
   powerOnAttribute,
 } from '../../pacemaker/fencing/devices';
-import { defaultFencing, deviceOf, type Fencing, type Level } from '../../pacemaker/fencing/topology';
+import { defaultFencing, deviceOf, type Fencing } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices, plannedFencing } from '../fencing/plan';
 import type { FenceRequest } from '../fencing/request';
 import { isBesideGroup } from './followers';
@@ -116,31 +116,7 @@ export interface Companion extends Registration {
 }
 
 /** Everything that is registered in the cluster; the renderers write it in three formats. */
-export interface ClusterModel {
-  readonly id: string;
-  readonly resources: readonly Resource[];
-  readonly meta: SettingSet;
-  readonly network: Companion;
-  readonly further: readonly Companion[];
-  /** The resource that mounts the shared directory, if it is registered with the group. */
-  readonly filesystem: Companion | undefined;
-  /** Starts the group after the storage. */
-  readonly order: Constraint | undefined;
-  /** Keeps the group on the node that has the storage. */
-  readonly colocation: Constraint | undefined;
-  /**
-   * Bans from each node that is not set up, where xcatd would start on its local tables. If undefined, the cluster's bans are left
-   * unchanged.
-   */
-  readonly locations: readonly Constraint[] | undefined;
-  /** Weaker than the group's stickiness. */
-  readonly preference: Constraint | undefined;
-  readonly fences: readonly FenceDevice[];
-  readonly arbiter: Arbiter | undefined;
-  readonly connectivity: Connectivity | undefined;
-  /** Cluster properties, each only on request. */
-  readonly properties: SettingSet;
-}
+export type ClusterModel = Readonly<ReturnType<typeof buildModel>>;
 
 export const groupId = 'g-xcat';
 export const orderId = 'g-xcat-after-storage';
@@ -188,7 +164,7 @@ export const tuningProperties = {
   'stonith-max-attempts': '1000',
 } as const satisfies Readonly<Record<string, string>>;
 
-export function buildModel(options: GroupOptions, surroundings: ClusterOptions = {}): ClusterModel {
+export function buildModel(options: GroupOptions, surroundings: ClusterOptions = {}) {
   const { filesystem, noFencing, notOn, prefer, fences = [], existing = defaultFencing, ping } = surroundings;
   const fencing = plannedFencing(existing, fences);
   const storage = filesystem ? { id: filesystemId, promoted: false } : surroundings.storage;
@@ -214,25 +190,30 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
     meta: settingSet(`${groupId}-meta_attributes`, groupMeta),
     network: buildNetwork(options),
     further,
+    /** The resource that mounts the shared directory, if it is registered with the group. */
     filesystem: filesystem && buildFilesystem(filesystem, options.directory, device !== undefined),
+    /** Starts the group after the storage. */
     order: storage && {
       id: orderId,
       first: storage.id,
       'first-action': storage.promoted ? 'promote' : 'start',
       next: groupId,
     },
+    /** Keeps the group on the node that has the storage. */
     colocation: storage && {
       id: colocationId,
       rsc: groupId,
       'with-rsc': storage.id,
       'with-rsc-role': storage.promoted ? promoted : 'Started',
     },
+    /** Bans from each node that is not set up, where xcatd would start on its local tables. If undefined, the cluster's bans stay. */
     locations: notOn && banned.flatMap((rsc) => bansOf(rsc, notOn)),
+    /** Weaker than the group's stickiness. */
     preference: prefer === undefined ? undefined : { id: 'g-xcat-prefers', rsc: groupId, node: prefer, score: '50' },
     fences: fences.map((request) => buildFence(request, fencing)),
     arbiter: buildArbiter(options, ping, existing, fencing),
     connectivity: ping && buildConnectivity(ping),
-    // The set that all tools write cluster properties into.
+    /** Cluster properties, each only on request, in the set that all tools write them into. */
     properties: settingSet('cib-bootstrap-options', {
       ...(surroundings.tuneCluster ? tuningProperties : {}),
       ...(noFencing ? { 'stonith-enabled': 'false' } : {}),
@@ -353,33 +334,29 @@ function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencin
 }
 
 /** A fencing device that fences no node. It runs before the other devices, and decides whether this node may fence the target. */
-export interface Arbiter {
-  /** The arbiter, then its copies for further levels. */
-  readonly devices: readonly (Resource & { readonly meta: SettingSet })[];
-  /** The whole topology. After the model has been reconciled with the CIB, only the new levels. */
-  readonly levels: readonly Level[];
-  /** The devices behind it, with the settings that they need there. */
-  readonly guarded: readonly Device[];
-}
+export type Arbiter = NonNullable<ReturnType<typeof buildArbiter>>;
 
 function buildArbiter(
   { ip, nic }: GroupOptions,
   ping: readonly string[] | undefined,
   existing: Fencing,
   fencing: Fencing,
-): Arbiter | undefined {
+) {
   const arbiter = deviceOf(fencing, arbiterId);
   if (!arbiter) return undefined;
   const params = { ip, ...(nic && { nic }), ...(ping && { ping: ping.join(' ') }), ...arbiter.params };
   // The copies also get what an administrator has set on the arbiter.
   const { pcmk_host_list: _, ...own } = deviceOf(existing, arbiterId)?.params ?? {};
-  const build = ({ id, agent }: Device): Arbiter['devices'][number] => ({
+  const build = ({ id, agent }: Device) => ({
     ...buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]),
     meta: settingSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : deviceMeta),
   });
   return {
+    /** The arbiter, then its copies for further levels. */
     devices: fencing.devices.filter(({ id }) => isArbiterId(id)).map(build),
+    /** The whole topology. After the model has been reconciled with the CIB, only the new levels. */
     levels: fencing.levels,
+    /** The devices behind it, with the settings that they need there. */
     guarded: arbitratedDevices(fencing),
   };
 }

@@ -48,20 +48,13 @@ export const resourceDefinitions: readonly ResourceDefinition[] = [vip, sharedda
 export const agentDefinitions: readonly AgentDefinition[] = [vipAgent, shareddataAgent, dbAgent, servicesAgent];
 
 /** The site's options for the group, as values of the agents' parameters. An absent one means the agent's default. */
-export interface GroupOptions {
+export interface GroupOptions extends GroupOptionTexts {
   readonly ip: string;
   readonly directory: string;
-  readonly netmask?: string | undefined;
-  readonly nic?: string | undefined;
-  readonly hostname?: string | undefined;
-  readonly database?: string | undefined;
-  readonly attach?: string | undefined;
-  readonly links?: string | undefined;
-  readonly shareList?: string | undefined;
 }
 
 /** The resources on which each option sets a parameter. */
-const destinations: Readonly<Record<keyof GroupOptions, readonly ResourceDefinition[]>> = {
+const destinations = {
   ip: [vip],
   netmask: [vip],
   nic: [vip],
@@ -101,7 +94,7 @@ export function parametersFor(options: GroupOptions): Record<string, Record<stri
 }
 
 /** The options as given, before validation. */
-export type GroupOptionTexts = { readonly [K in keyof GroupOptions]?: string | undefined };
+export type GroupOptionTexts = { readonly [K in keyof typeof destinations]?: string | undefined };
 
 /** Validates the options by the agents' own parameter rules, without looking at the host. */
 export function optionProblems(options: GroupOptionTexts) {

@@ -10,7 +10,7 @@ import { printable } from '../../ocf/parameters';
 import type { Options } from '../../options';
 import { Refusal } from '../../runner/refusal';
 import type { Reporter } from '../../runner/reporter';
-import { type CheckedStep, checkPlan, performSteps } from '../../runner/runner';
+import { checkPlan, performSteps } from '../../runner/runner';
 import type { Step } from '../../runner/step';
 import { optionKey } from '../read-options';
 import { examineRetirement } from './context';
@@ -35,13 +35,8 @@ export const retirementPlan: readonly Step<unknown, Retirement>[] = [
   records,
 ];
 
-export interface PreparedRetirement {
-  readonly context: Retirement;
-  readonly checked: readonly CheckedStep<Step<unknown, Retirement>>[];
-}
-
 /** Checks everything and returns the plan, without changing anything. @throws Refusal. */
-export async function prepareRetirement(given: Options, log: Log): Promise<PreparedRetirement> {
+export async function prepareRetirement(given: Options, log: Log) {
   const context = await examineRetirement(given, log).catch((error: unknown) => {
     throw error instanceof Failure ? new Refusal([error.message]) : error;
   });
@@ -72,7 +67,7 @@ function unknownValues(context: Retirement): string[] {
 
 /** @throws as performPlan. */
 export async function performRetirement(
-  { context, checked }: PreparedRetirement,
+  { context, checked }: Awaited<ReturnType<typeof prepareRetirement>>,
   reporter: Reporter,
   signal: AbortSignal,
 ): Promise<void> {
