@@ -13,9 +13,8 @@ import { addConfigFile } from './config-file';
 import { Driver } from './driver';
 import { addGenerateCommand } from './generate';
 import { groupSetupOptions } from './help-groups';
-import { addRemoveCommands } from './remove';
+import { addRemoveCommands, addRetireCommand } from './remove';
 import { addRestoreCommand } from './restore';
-import { addRetireCommand } from './retire';
 import { performSetup } from './setup-changes';
 import { addStatusCommand } from './status';
 

@@ -10,14 +10,18 @@ import type { GroupOptions } from '../../cluster/configuration/resources';
 import { fencesOf } from '../../cluster/fencing/request';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
+import { failCounts } from '../../cluster/state/history';
+import { bannedByProbe, relatedIds } from '../../cluster/state/probes';
 import { clusterSituation } from '../../cluster/state/situation';
 import { features } from '../../features/features';
+import { withLocalState } from '../../features/units/resources';
 import { savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { clusterAtRest, queryCib } from '../../pacemaker/access';
-import { allowedNodes, isUnstarted, outdatedText, staysStopped } from '../../runner/membership';
-import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
+import type { Cib } from '../../pacemaker/cib';
+import { allowedNodes, isNewHost, isUnstarted, outdatedText, staysStopped } from '../../runner/membership';
+import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { configuredServices } from '../../services/required/role-services';
 import { addToManifest } from '../../xcat/records/manifest';
 import { collectLateFiles } from './late-files';
@@ -27,6 +31,8 @@ const limitMs = 180_000;
 /** Longer than the start or stop timeouts of all resources together, ms. */
 const settleMs = 900_000;
 const lookMs = 30_000;
+const unitsMs = 60_000;
+const probeMs = 120_000;
 
 /** What the check has drafted. On the first node the run is part of the outage, and the cluster shell takes seconds. */
 const drafts = new WeakMap<SetupContext, RegistrationPlan>();
@@ -170,3 +176,50 @@ export const removeGroup: RemovalStep = {
     say(`removed from the cluster: ${removed.join(', ')}; backup of the previous CIB: ${backup ?? 'none needed'}`);
   },
 };
+
+/** Refreshes the probe results from before this node was set up, and waits for those that its ban has put off. There is nothing to undo. */
+export const probes: Step = {
+  id: 'probes',
+  name: 'the probes',
+  title: ({ node }) => `the cluster's probes of ${node} are current`,
+  applies: ({ registered }) => registered,
+
+  async check(context) {
+    const ids = await outdatedProbes(context, await queryCib());
+    if (ids.length > 0) return StepPlan.todo(`crm_resource --refresh --node ${context.node}, for ${ids.join(', ')}`);
+    if (context.banned.includes(context.node) && !isUnstarted(context))
+      return StepPlan.todo('wait for the first probes');
+    return StepPlan.done('none has found a resource "not installed"');
+  },
+
+  /** The node is set up by now, so a failure is only a warning. */
+  async run(work) {
+    await refreshProbes(work).catch((error: unknown) =>
+      work.warn(`${messageOf(error)}; then run xcatha-setup here again`),
+    );
+  },
+};
+
+async function refreshProbes({ context, stop }: StepRun): Promise<void> {
+  const { node } = context;
+  const ids = await outdatedProbes(context, await queryCib());
+  // Without --force, each member would refresh its whole group.
+  for (const id of ids) await runToolOk('crm_resource', ['--refresh', '--force', '--resource', id, '--node', node], {});
+  await clusterAtRest(probeMs, stop);
+  const cib = await queryCib();
+  const left = bannedByProbe(cib, node, await outdatedProbes(context, cib));
+  if (left.length > 0)
+    throw new Error(`${left.join(', ')} still cannot run on ${node}: install what xcatha-setup check reports`);
+}
+
+/**
+ * Returns the resources to refresh: those probed as "not installed" and, on a new host, those that failed, such as a fencing device whose
+ * agent was installed later.
+ */
+async function outdatedProbes(context: SetupContext, cib: Cib): Promise<string[]> {
+  const units = await withLocalState(registeredUnits(cib), Deadline.in(unitsMs));
+  const ids = relatedIds(cib).filter((id) => !units.some((unit) => unit.id === id && !unit.installed));
+  const failed = isNewHost(context) ? failCounts(cib).filter(({ node }) => node === context.node) : [];
+  const banned = bannedByProbe(cib, context.node, ids);
+  return ids.filter((id) => banned.includes(id) || failed.some(({ resource }) => resource === id));
+}

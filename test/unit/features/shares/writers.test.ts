@@ -35,8 +35,7 @@ async function planWith(t: Test, program: string, unit: string | undefined) {
     ...replacing('pacemaker/access', { queryCib: async () => ({}) }),
     ...replacing('cluster/state/followers', { registeredUnits: () => [] }),
   };
-  const { shareProblems } = t.mockRequire(`${lib}/features/shares/obstacles`, mocks);
-  const { servicesToPause } = t.mockRequire(`${lib}/features/shares/steps`, mocks);
+  const { servicesToPause, shareProblems } = t.mockRequire(`${lib}/features/shares/steps`, mocks);
   const { resources } = await servicesToPause(context, [path]);
   return { isRefused: (await shareProblems(context)).length > 0, resources };
 }
