@@ -22,23 +22,7 @@ export interface NodeStatus {
 }
 
 /** A primitive as the cluster sees it now. All instances of a clone have the same id. */
-export interface ResourceStatus {
-  readonly id: string;
-  readonly group: string | undefined;
-  /** Stopped by its target-role. */
-  readonly disabled: boolean;
-  /** Started, Stopped, Starting, Stopping, ... */
-  readonly role: string;
-  /** Its last action has failed, and the cluster neither ignores that nor has dealt with it yet. */
-  readonly failed: boolean;
-  readonly managed: boolean;
-  /** Its stop has failed, and without fencing the cluster takes no further action on it. */
-  readonly blocked: boolean;
-  /** An operation on it is pending on some node. */
-  readonly pending: boolean;
-  /** Where it is active; more than one node is a serious error. */
-  readonly nodes: readonly string[];
-}
+export type ResourceStatus = Readonly<ReturnType<typeof resourceStatus>>;
 
 /** A failed action of a resource; also a monitor that returned "degraded" (190). */
 export type FailedAction = Readonly<ReturnType<typeof failedAction>>;
@@ -119,22 +103,25 @@ function nodeStatus({ attributes }: XmlElement): NodeStatus {
 }
 
 /** crm_simulate writes the same element. A primitive of the CIB reads as a resource that is stopped and unmanaged. */
-export function resourceStatus(resource: XmlElement): ResourceStatus {
-  const {
-    id = '',
-    role = 'Stopped',
-    failed,
-    failure_ignored: ignored,
-    managed,
-    blocked,
-    pending,
-  } = resource.attributes;
-  const nodes = descendants(resource, 'node').map((node) => node.attributes.name ?? '');
-  const hasFailed = failed === 'true' && ignored !== 'true';
-  const is = { managed: managed === 'true', blocked: blocked === 'true', pending: pending !== undefined };
-  const group = resource.parent?.name === 'group' ? resource.parent.attributes.id : undefined;
-  const disabled = resource.attributes.target_role?.toLowerCase() === 'stopped';
-  return { id: withoutInstance(id), group, disabled, role, failed: hasFailed, ...is, nodes };
+export function resourceStatus(resource: XmlElement) {
+  const { attributes, parent } = resource;
+  return {
+    id: withoutInstance(attributes.id ?? ''),
+    group: parent?.name === 'group' ? parent.attributes.id : undefined,
+    /** Stopped by its target-role. */
+    disabled: attributes.target_role?.toLowerCase() === 'stopped',
+    /** Started, Stopped, Starting, Stopping, ... */
+    role: attributes.role ?? 'Stopped',
+    /** Its last action has failed, and the cluster neither ignores that nor has dealt with it yet. */
+    failed: attributes.failed === 'true' && attributes.failure_ignored !== 'true',
+    managed: attributes.managed === 'true',
+    /** Its stop has failed, and without fencing the cluster takes no further action on it. */
+    blocked: attributes.blocked === 'true',
+    /** An operation on it is pending on some node. */
+    pending: attributes.pending !== undefined,
+    /** Where it is active; more than one node is a serious error. */
+    nodes: descendants(resource, 'node').map((node) => node.attributes.name ?? ''),
+  };
 }
 
 /** The id of a primitive, without the number that an instance of a clone may have. */

@@ -59,20 +59,7 @@ export interface Traits {
 export type KnownTraits = Readonly<Record<string, Traits | undefined>>;
 
 /** A fencing device, registered or about to be. */
-export interface Device {
-  readonly id: string;
-  readonly agent: string;
-  readonly kind: DeviceKind;
-  readonly params: Readonly<Record<string, string>>;
-  readonly traits: Traits;
-  readonly isEnabled: boolean;
-  /** It has the meta attribute provides=unfencing. */
-  readonly providesUnfencing: boolean;
-  /** It has `powerOnAttribute`. */
-  readonly defersPowerOn: boolean;
-  /** The cluster nodes that a constraint keeps from using it. */
-  readonly bannedFrom: readonly string[];
-}
+export type Device = Readonly<ReturnType<typeof newDevice>>;
 
 /** The cluster's fencing devices, with the implicit one of diskless SBD. */
 export function readDevices(cib: Cib, traits: KnownTraits = {}): Device[] {
@@ -100,9 +87,9 @@ export function readDevices(cib: Cib, traits: KnownTraits = {}): Device[] {
 export function newDevice(
   id: string,
   agent: string,
-  params: Device['params'],
+  params: Readonly<Record<string, string>>,
   traits: Traits = assumedTraits(agent),
-): Device {
+) {
   return {
     id,
     agent,
@@ -110,9 +97,12 @@ export function newDevice(
     traits,
     kind: kindOf(agent, traits),
     isEnabled: true,
+    /** It has the meta attribute provides=unfencing. */
     providesUnfencing: false,
+    /** It has `powerOnAttribute`. */
     defersPowerOn: false,
-    bannedFrom: [],
+    /** The cluster nodes that a constraint keeps from using it. */
+    bannedFrom: [] as readonly string[],
   };
 }
 

@@ -7,8 +7,7 @@ import { databaseContext, startXcatd, stopXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { type RemovalContext, StepPlan } from '../../runner/step';
 import { cfglocFile } from '../../xcat/cfgloc';
-import type { DatabaseEngine } from '../../xcat/layout';
-import { xcatdUnit } from '../../xcat/layout';
+import { type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 import { type AttributeChange, restoreAttribute } from '../../xcat/tables';
 import { putCfgloc } from '../steps/database';
 

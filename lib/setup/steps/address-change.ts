@@ -1,5 +1,5 @@
 import { runAgent } from '../../cluster/change/agent-run';
-import { besideParameters, type MainAddress, setMainAddress, withGroupKeptOn } from '../../cluster/change/main-address';
+import { besideParameters, setMainAddress, withGroupKeptOn } from '../../cluster/change/main-address';
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
@@ -44,7 +44,6 @@ import { attachedSet } from '../../xcat/attached';
 import { cfglocFile, parseCfgloc, withHost } from '../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
-import type { DatabaseEngine } from '../../xcat/layout';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { formerReplacements } from '../../xcat/references/addressing';
 import { putNodeRecord } from '../node-records';
@@ -61,16 +60,9 @@ const limitMs = 120_000;
 const restartMs = 1_800_000;
 
 /** A change of the address, or its reverse in a rollback. */
-interface Change {
-  readonly from: MainAddress;
-  readonly to: MainAddress;
-  readonly prefix: number;
-  readonly node: string;
-  readonly directory: string;
-  readonly database: DatabaseEngine;
-}
+type Change = Readonly<ReturnType<typeof changeOf>>;
 
-function changeOf({ options, address, hostname, node, directory, database }: SetupContext): Change {
+function changeOf({ options, address, hostname, node, directory, database }: SetupContext) {
   const to = { ip: address.ip, hostname };
   return { from: options.former ?? to, to, prefix: address.prefix, node, directory, database };
 }

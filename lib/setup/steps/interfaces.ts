@@ -15,11 +15,7 @@ const lookMs = 15_000;
 const probeMs = 120_000;
 
 /** A resource whose parameter `nic` is not the interface that this node has for its address. */
-interface Misnamed {
-  readonly id: string;
-  readonly registered: string;
-  readonly address: HeldAddress;
-}
+type Misnamed = Awaited<ReturnType<typeof misnamedIn>>[number];
 
 /**
  * Adapts a registered pair to a host whose interfaces have other names. Without the parameter `nic`, each node's agent finds its interface
@@ -76,8 +72,8 @@ function addressesOf({ address, extraVips }: SetupContext): { id: string; addres
   return [{ id: vip.name, address }, ...further];
 }
 
-async function misnamedIn(cib: Cib, context: SetupContext): Promise<Misnamed[]> {
-  const misnamed: Misnamed[] = [];
+async function misnamedIn(cib: Cib, context: SetupContext) {
+  const misnamed = [];
   for (const { id, address } of addressesOf(context)) {
     const resource = findResource(cib, id);
     const registered = resource && valuesOf(resource, 'instance_attributes').nic;
