@@ -24,18 +24,9 @@ export interface Level {
 }
 
 /** How a cluster fences its nodes. */
-export interface Fencing {
-  readonly devices: readonly Device[];
-  readonly levels: readonly Level[];
-  /** All nodes, remote ones too. */
-  readonly nodes: readonly FencedNode[];
-  /** Whether a fenced node is to be rebooted, not powered off (stonith-action). */
-  readonly reboots: boolean;
-  /** How long a device may take unless it says otherwise (stonith-timeout). */
-  readonly timeoutMs: number;
-  /** priority-fencing-delay, if any resource has the priority that brings it into effect. */
-  readonly priorityDelayMs: number;
-}
+export type Fencing = Readonly<ReturnType<typeof readFencing>>;
+
+const defaultTimeoutMs = 60_000;
 
 /** An empty configuration with Pacemaker's defaults. */
 export const defaultFencing: Fencing = {
@@ -43,22 +34,17 @@ export const defaultFencing: Fencing = {
   levels: [],
   nodes: [],
   reboots: true,
-  timeoutMs: 60_000,
+  timeoutMs: defaultTimeoutMs,
   priorityDelayMs: 0,
 };
 
-export interface FencedNode {
-  readonly name: string;
-  /** Only cluster nodes run fence agents. */
-  readonly isClusterNode: boolean;
-  /** Its permanent attributes. */
-  readonly attributes: Readonly<Record<string, string>>;
-}
-
-export function readFencing(cib: Cib, traits: KnownTraits = {}): Fencing {
-  const nodes = allNodes(cib).map((name): FencedNode => {
-    return { name, isClusterNode: clusterNodes(cib).includes(name), attributes: permanentAttributes(cib, name) };
-  });
+export function readFencing(cib: Cib, traits: KnownTraits = {}) {
+  const nodes = allNodes(cib).map((name) => ({
+    name,
+    /** Only cluster nodes run fence agents. */
+    isClusterNode: clusterNodes(cib).includes(name),
+    attributes: permanentAttributes(cib, name),
+  }));
   const levels = levelElements(cib)
     .map(readLevel)
     .sort((one, other) => one.index - other.index);
@@ -68,9 +54,13 @@ export function readFencing(cib: Cib, traits: KnownTraits = {}): Fencing {
   return {
     devices: readDevices(cib, traits),
     levels,
+    /** All nodes, remote ones too. */
     nodes,
+    /** Whether a fenced node is to be rebooted, not powered off (stonith-action). */
     reboots: (fencingProperty(cib, 'action') ?? 'reboot') === 'reboot',
-    timeoutMs: durationMs(fencingProperty(cib, 'timeout') ?? '') || defaultFencing.timeoutMs,
+    /** How long a device may take unless it says otherwise (stonith-timeout). */
+    timeoutMs: durationMs(fencingProperty(cib, 'timeout') ?? '') || defaultTimeoutMs,
+    /** priority-fencing-delay, if any resource has the priority that brings it into effect. */
     priorityDelayMs: hasPriorities ? (durationMs(clusterProperty(cib, 'priority-fencing-delay') ?? '') ?? 0) : 0,
   };
 }
