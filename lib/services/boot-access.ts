@@ -3,7 +3,8 @@ import { readLocalFile } from '../host/files/local-file';
 import { parentsOf } from '../host/files/paths';
 import { procText } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { sharedStorage } from '../host/storage/storage';
+import { mountBehindLinks, pathBehindLinks, readMounts } from '../host/storage/mounts';
+import { sharedStorage, storageLimitMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import type { Problem } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
@@ -12,28 +13,40 @@ import type { ServiceInstance } from './selection';
 
 // The kernel is asked, as the server's user. A 403 proves nothing: xCAT forbids listings, and a site may admit only its compute nodes.
 
-/** What nodes fetch, where it exists. Other places may be private. */
-const inTftp = ['.', 'boot', 'pxelinux.0', 'pxelinux.cfg', 'xcat/xnba/nodes', 'xcat/xnba.efi', 'xcat/xnba.kpxe'];
-const inInstall = ['.', 'autoinst', 'netboot', 'postscripts', 'postscripts/xcatdsklspost'];
+/** What every site's nodes fetch. Other places may be private or unused. */
+const inTftp = ['.', 'xcat'];
+const inInstall = ['.', 'postscripts', 'postscripts/xcatdsklspost'];
 
-/** Names the paths that the web or TFTP server may not read. Never throws: xcat-shareddata reports storage that does not answer. */
+/**
+ * Names the paths that the web or TFTP server may not read. It touches no file system but the shared storage, which would be blamed for a
+ * child that hangs. Never throws: xcat-shareddata reports storage that does not answer.
+ */
 export async function unreadableFiles(service: ServiceInstance, site: SiteTable, deadline: Deadline) {
   const { name } = service;
   const [, user, group] = (name === 'http' ? workerOf(service) : name === 'tftp' && tftpAccount(site)) || [];
-  if (user === undefined) return undefined;
+  if (user === undefined || deadline.remaining() < storageLimitMs) return undefined;
   const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = site;
-  const served = inTftp.map((path) => join(tftpDirectory, path));
-  if (name === 'http') served.unshift(...inInstall.map((path) => join(installDirectory, path)));
-  const storage = sharedStorage(configurationDirectory, deadline);
-  const linesOf = async (...words: string[]): Promise<string[]> =>
-    (await storage.run(words).catch(() => undefined))?.stdout.match(/.+/g) ?? [];
-  const real = await linesOf('realpath', '-e', '--', ...served);
-  if (real.length === 0) return undefined;
-  // in.tftpd enters its directory as root.
-  const parents = real.flatMap(parentsOf).filter((path) => name === 'http' || path.startsWith(`${real[0]}/`));
+  const mounts = readMounts();
+  const shared = mountBehindLinks(mounts, configurationDirectory)?.device;
+  const sharedIn = (directory: string, paths: readonly string[]) =>
+    paths
+      .map((path) => pathBehindLinks(mounts, join(directory, path)))
+      .filter((path) => mountBehindLinks(mounts, path)?.device === shared);
+  const served = sharedIn(tftpDirectory, inTftp);
+  if (name === 'http') served.unshift(...sharedIn(installDirectory, inInstall));
+  if (served.length === 0) return undefined;
+  const paths = new Set(served.flatMap((path) => [...parentsOf(path), path]));
   const asUser = ['setpriv', `--reuid=${user}`, `--regid=${group}`, '--init-groups', '--'];
-  const isClosed = ['-maxdepth', '0', '-type', 'd', '!', '-executable', '-o', '-type', 'f', '!', '-readable'];
-  const closed = await linesOf(...asUser, 'find', ...new Set([...parents, ...real]), ...isClosed);
+  // A link may lead to another file system. It comes before the paths below it, and ends the search.
+  const untilLink = ['-maxdepth', '0', '-type', 'l', '-quit', '-o'];
+  const isClosed = ['(', '-type', 'd', '!', '-executable', '-o', '-type', 'f', '!', '-readable', ')', '-print'];
+  const words = [...asUser, 'find', ...paths, ...untilLink, ...isClosed];
+  const found = await sharedStorage(configurationDirectory, deadline)
+    .run(words)
+    .catch(() => undefined);
+  // in.tftpd enters its directory as root.
+  const aboveRoot = name === 'tftp' ? parentsOf(pathBehindLinks(mounts, tftpDirectory)) : [];
+  const closed = (found?.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
   const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot: allow it with chmod a+rX`;
   return closed.length > 0 ? ({ id: 'files-unreadable', message } satisfies Problem) : undefined;
 }

@@ -25,7 +25,7 @@ const base: readonly Package[] = [
   {
     checkedIn: 'coreutils 8.30',
     programs: {
-      'cat chmod dd md5sum rmdir sha256sum': '',
+      'cat chmod dd md5sum realpath rmdir sha256sum': '',
       chcon: '--reference',
       chown: '--from --no-dereference --recursive',
       comm: '-z -13 -23',
@@ -39,7 +39,6 @@ const base: readonly Package[] = [
       mkdir: '-m -p --mode --parents',
       mv: '--no-target-directory',
       readlink: '-f',
-      realpath: '-e',
       rm: '-f -rf --force --one-file-system --recursive',
       sort: '-z --buffer-size --output --temporary-directory',
       stat: '-L -c --dereference --file-system --format',
@@ -93,7 +92,7 @@ const base: readonly Package[] = [
     checkedIn: 'findutils 4.6.0',
     programs: {
       find: `-H -L -empty -exec -executable -gid -ignore_readdir_race -lname -maxdepth -mindepth -name -newerct -newermt -o -path -print0 -printf -prune
-        -readable -regex -regextype -type -uid`,
+        -print -quit -readable -regex -regextype -type -uid`,
       xargs: launcher('--arg-file --max-lines --no-run-if-empty --null'),
     },
   },

@@ -24,7 +24,7 @@ export interface ServiceFacts {
   readonly wasStopped?: boolean;
   /** The diagnosis of an earlier monitor on this loss. The deep monitor relies on it only if it cannot search for the cause. */
   readonly remembered?: Problem | undefined;
-  /** What the server would reject at its next start, or may not read. */
+  /** What the server would reject at its next start. */
   readonly objection?: Problem | undefined;
 }
 
@@ -84,9 +84,9 @@ export const serviceTable: readonly ServiceRow[] = [
     reason: ({ loss, remembered }) => loss && remembered,
   },
   {
-    when: 'It works, but would reject its edited configuration, or may not read the files that nodes fetch',
+    when: 'It works, but would reject its edited configuration',
     result: 'degraded',
-    ids: ['config-invalid', 'zone-rejected', 'files-unreadable'],
+    ids: ['config-invalid', 'zone-rejected'],
     reason: ({ problem, objection }) => !problem && objection,
   },
   {
@@ -113,6 +113,7 @@ export const serviceTable: readonly ServiceRow[] = [
 export interface ResourceFacts {
   readonly missing: readonly string[];
   readonly elsewhere: readonly string[];
+  readonly unreadable: readonly string[];
   readonly replaced: readonly string[];
   readonly outdated: readonly string[];
   readonly notRestored: readonly string[];
@@ -124,6 +125,11 @@ export const resourceTable: readonly Row<ResourceFacts>[] = [
     when: "xcatd's port is open on a passive node",
     ids: ['xcatd-elsewhere'],
     reason: ({ elsewhere }) => elsewhere.join('; '),
+  },
+  {
+    when: 'The web or TFTP server may not read the files that nodes fetch',
+    ids: ['files-unreadable'],
+    reason: ({ unreadable }) => unreadable.join('; '),
   },
   {
     when: 'A takeover has reverted a rejected edit',

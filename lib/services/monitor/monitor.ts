@@ -9,7 +9,14 @@ import type { ServiceName } from '../catalogue';
 import { note, notesOf, repeatsReason } from '../faults/notes';
 import { recordStarted } from '../running';
 import { decide, isExplained, outcomeOf, problemOf, type ResourceFacts } from './diagnosis';
-import { diagnosisMs, isLeftDown, type Observation, serviceProblem, type Watch } from './processes';
+import {
+  diagnosisMs,
+  isLeftDown,
+  type MonitoredState,
+  type Observation,
+  serviceProblem,
+  type Watch,
+} from './processes';
 
 // A monitor observes here, decides in diagnosis.ts, and acts in upkeep.ts. While all is well, depth 0 reads only /proc and /run.
 
@@ -95,8 +102,20 @@ async function resourceFacts(watch: Watch, isHealthy: boolean, context: ActionCo
       missing.length > 0 ? [(await import('../required/required-services.js')).missingReason(missing, instance)] : [],
     elsewhere:
       depth >= 10 && isHealthy ? await (await import('../xcatd/answers.js')).xcatdElsewhere(node, known, deadline) : [],
+    unreadable: depth >= 10 && isHealthy ? await closedPaths(known, context) : [],
     replaced: [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])],
     outdated: services.flatMap(({ name, outdated }) => (outdated ? `${name} may lack entries: ${outdated}` : [])),
     notRestored: restoreWarnings,
   };
+}
+
+async function closedPaths({ services, site }: MonitoredState, { deadline }: ActionContext): Promise<string[]> {
+  const { unreadableFiles } = await import('../boot-access.js');
+  const messages: string[] = [];
+  // One at a time, so that only one child blocks if the storage hangs.
+  for (const service of services) {
+    const problem = await unreadableFiles(service, site, deadline.reserving(diagnosisMs));
+    if (problem) messages.push(problem.message);
+  }
+  return messages;
 }

@@ -6,7 +6,6 @@ import { Failure, messageOf } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import { reviewConfiguration } from '../actions/review-config';
-import { unreadableFiles } from '../boot-access';
 import { askService, type ServiceName } from '../catalogue';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import { askXcatd } from '../xcatd/answers';
@@ -78,10 +77,9 @@ export async function withReviews(
   if (deadline.remaining() < reviewMs || seen.some((one) => problemOf(one)?.id.startsWith('storage-'))) return seen;
   const reviewed: Observation[] = [];
   for (const one of seen) {
-    const works = one.request === 'answered';
-    const review = works ? await reviewConfiguration(one.service, site, { ...context, deadline }) : undefined;
-    const unreadable = works ? await unreadableFiles(one.service, site, deadline) : undefined;
-    reviewed.push({ ...one, review, objection: review?.objection ?? unreadable });
+    const review =
+      one.request === 'answered' ? await reviewConfiguration(one.service, site, { ...context, deadline }) : undefined;
+    reviewed.push({ ...one, review, objection: review?.objection });
   }
   return reviewed;
 }

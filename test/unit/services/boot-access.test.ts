@@ -20,8 +20,10 @@ function site(t: Test, tftpFlags?: string) {
   for (const name of ['install', 'tftpboot']) symlinkSync(at(`shared/${name}`), at(name));
   execFileSync('chmod', ['-R', 'a+rX', top]);
   const statuses = { '1/status': 'Uid:\t0\t0\nGid:\t0\t0\n', '2/status': `Uid:\t${nobody}\t0\nGid:\t${webGroup}\t0\n` };
+  const mounts = [{ mountPoint: '/', device: '8:1' }];
   const { unreadableFiles } = t.mockRequire<typeof BootAccess>('../../../lib/services/boot-access', {
     '../../../lib/host/programs/unit-processes': { unitProcesses: () => [1, 2] },
+    '../../../lib/host/storage/mounts': { ...require('../../../lib/host/storage/mounts'), readMounts: () => mounts },
     '../../../lib/host/programs/processes': {
       ...require('../../../lib/host/programs/processes'),
       procText: (file) => statuses[file] ?? '',
@@ -36,7 +38,7 @@ function site(t: Test, tftpFlags?: string) {
     const problem = await unreadableFiles({ name, units: [name] }, table, Deadline.in(120_000));
     return problem ? /may not read (.*), so/.exec(problem.message)[1].replaceAll(`${top}/`, '') : '';
   };
-  return { at, closed: async () => [await closedTo('http'), await closedTo('tftp'), await closedTo('named')] };
+  return { at, mounts, closed: async () => [await closedTo('http'), await closedTo('tftp'), await closedTo('named')] };
 }
 
 for (const [path, ofHttp, ofTftp] of [
@@ -44,13 +46,13 @@ for (const [path, ofHttp, ofTftp] of [
   ['shared/tftpboot', 'shared/tftpboot', 'shared/tftpboot'],
   ['shared/install/postscripts', 'shared/install/postscripts', ''],
   ['shared/tftpboot/xcat', 'shared/tftpboot/xcat', 'shared/tftpboot/xcat'],
-  ['shared/tftpboot/xcat/xnba.kpxe', 'shared/tftpboot/xcat/xnba.kpxe', 'shared/tftpboot/xcat/xnba.kpxe'],
+  ['shared/install/postscripts/xcatdsklspost', 'shared/install/postscripts/xcatdsklspost', ''],
   ['shared', 'shared', ''],
 ]) {
   test(`${path} is named if only root may read it, until chmod a+rX`, asRoot, async (t) => {
     const { at, closed } = site(t);
     mkdirSync(at('tftpboot/xcat'), 0o755);
-    writeFileSync(at('tftpboot/xcat/xnba.kpxe'), '');
+    writeFileSync(at('install/postscripts/xcatdsklspost'), '');
     execFileSync('chmod', ['go=', at(path)]);
     t.strictSame(await closed(), [ofHttp, ofTftp, '']);
     execFileSync('chmod', ['a+rX', at(path)]);
@@ -74,3 +76,23 @@ for (const flags of ['-l -s /tftpboot -u root', '--user root -s /tftpboot', '-lu
     t.equal((await closed())[1], '');
   });
 }
+
+test('a directory that a site may not use is not tested', asRoot, async (t) => {
+  const { at, closed } = site(t);
+  for (const path of ['install/netboot', 'install/autoinst', 'tftpboot/pxelinux.cfg']) mkdirSync(at(path), 0o700);
+  t.strictSame(await closed(), ['', '', '']);
+});
+
+test('another file system is not touched, whether it is mounted there or a link leads to it', asRoot, async (t) => {
+  const { at, mounts, closed } = site(t);
+  mkdirSync(at('tftpboot/xcat'), 0o700);
+  mounts.push({ mountPoint: at('shared/tftpboot/xcat'), device: '0:50' });
+  t.strictSame(await closed(), ['', '', ''], 'a mount');
+  // The mount table does not show where a link on the shared storage leads.
+  mounts.push({ mountPoint: at('shared'), device: '8:1' });
+  mkdirSync(at('other'), 0o755);
+  writeFileSync(at('other/xcatdsklspost'), '', { mode: 0o600 });
+  rmSync(at('install/postscripts'), { recursive: true });
+  symlinkSync(at('other'), at('install/postscripts'));
+  t.strictSame(await closed(), ['', '', ''], 'a link');
+});

@@ -49,7 +49,7 @@ function anyService(): ServiceFacts {
     sharedFault: rarely(problem(...shared)),
     wasStopped: rarely(true),
     remembered: rarely(problem(...shared, 'service-stopped')),
-    objection: rarely(problem('config-invalid', 'zone-rejected', 'files-unreadable')),
+    objection: rarely(problem('config-invalid', 'zone-rejected')),
   };
 }
 
@@ -59,6 +59,7 @@ const cases = Array.from({ length: 40_000 }, () => {
   const resource = {
     missing: notices(),
     elsewhere: notices(),
+    unreadable: notices(),
     replaced: notices(),
     outdated: notices(),
     notRestored: notices(),
@@ -181,4 +182,10 @@ test('docs/design.md shows the same decision tables as the code', async (t) => {
     return `| ${when} | ${result === 'failed' ? 1 : 190} | ${reasons} |`;
   });
   t.strictSame(shown, rows);
+});
+
+test('unreadable boot files degrade the resource, and do not hide an xcatd on a passive node', async (t) => {
+  const facts = { missing: [], elsewhere: [], unreadable: ['closed'], replaced: [], outdated: [], notRestored: [] };
+  t.strictSame(outcomeOf([], facts), { code: 190, id: 'files-unreadable', reason: 'closed' });
+  t.equal(outcomeOf([], { ...facts, elsewhere: ['open'] }).id, 'xcatd-elsewhere');
 });
