@@ -27,6 +27,16 @@ const toolMs = 3000;
 /** CRM_EX_NOSUCH: the cluster has answered, and nothing matches. */
 const noMatch = 105;
 
+/** The parts of a reason that may change with every run. Other numbers, such as a line or a process to end, belong to the cause. */
+const measurements = [
+  /\b[\d.]+ (m?s|in I\/O wait)\b/g,
+  /\b(load|requests:) [\d.]+/g,
+  // The monitor's own child, which waits for the storage.
+  /\(process \d+;/g,
+  // The time and the process in a line that is quoted from a log.
+  /\d\d:\d\d:[\d.]+|\[\d+\]/g,
+];
+
 /** The monitor that a node attribute reports as degraded; undefined for any other attribute. */
 export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | undefined {
   const [, resource, interval] = new RegExp(`^${degradedPrefix}(.+)-(\\d+)$`).exec(name) ?? [];
@@ -45,8 +55,8 @@ export async function deferDegraded(monitor: ClusterAction, reason: string, dead
   const entry = `@id='${resource}_monitor_${interval}' and @rc-code='193'`;
   const query = ['--query', '--xpath', `//node_state[@uname='${node}']//lrm_rsc_op[${entry}]`];
   const { code } = await run('cibadmin', query, { timeoutMs: toolMs, deadline });
-  // Numbers may change with every run, and each change of the attribute makes the scheduler run.
-  const cause = reason.replace(/\d/g, '');
+  // Each change of the attribute makes the scheduler run.
+  const cause = measurements.reduce((text, pattern) => text.replace(pattern, ''), reason);
   const isNew = code === noMatch && recall(memoryOf(resource, interval)) !== cause;
   if (!(code === 0 || isNew) || deadline.passed()) return false;
   try {

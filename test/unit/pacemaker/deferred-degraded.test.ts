@@ -96,3 +96,21 @@ test('a monitor that is not pending publishes each new cause once, and again aft
   t.equal(cluster.attributes.size, 0);
   t.equal(await published('tftp is down'), 'tftp is down');
 });
+
+for (const [reason, isRewritten] of [
+  ['sqlite3 holds a lock on site.sqlite: kill #', true],
+  ['idle session of xcatadm holds a lock: SELECT pg_terminate_backend(#)', true],
+  ['dhcpd would not start: /etc/dhcp/dhcpd.conf:#: semicolon expected', true],
+  ['/etc/dhcp/dhcpd.conf line # says something else', true],
+  ['xcatd has not answered in # s (last progress # s ago; requests: #; load #.5, # in I/O wait)', false],
+  ['the storage under /shared has not answered for # s (process #; load 0.#, 1 in I/O wait)', false],
+  ['no answer within # ms', false],
+  ['2026-11-25 04:06:#.5# UTC [#] FATAL: the database system is starting up', false],
+] as const) {
+  test(`another number is ${isRewritten ? 'published' : 'ignored'} in "${reason.replaceAll('#', 'N')}"`, async (t) => {
+    const { cluster, deferDegraded } = simulated(t);
+    cluster.isPending = false;
+    for (const number of ['17', '42']) await deferDegraded(monitor, reason.replaceAll('#', number), deadline);
+    t.equal(cluster.attributes.get(name), reason.replaceAll('#', isRewritten ? '42' : '17'));
+  });
+}
