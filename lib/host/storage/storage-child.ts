@@ -26,7 +26,7 @@ import { mountOf, readMounts } from './mounts';
 
 /** The requests that this program's own child process performs on shared storage. Writes are atomic and durable, except for `overwrite`. */
 export type ChildRequest =
-  /** Replaces a file, which keeps its owner and mode, making its directory when it is missing. */
+  /** Replaces a file, which keeps its owner and mode, making missing directories below the shared `directory`. */
   | ({ readonly op: 'write' } & NewText)
   /**
    * Replaces a directory with the complete directory `by`, and keeps the old one as NAME.xcatha-before. Without `by`, finishes an
@@ -40,6 +40,8 @@ export type ChildRequest =
 
 /** A file and what it is to hold. */
 interface NewText {
+  /** A daemon of an earlier release does not send it. */
+  readonly directory?: string;
   readonly path: string;
   readonly text: string;
 }
@@ -65,7 +67,9 @@ function thisNode(): string {
 }
 
 /** A request that hung on dead storage until its caller gave up must not be carried out when the storage comes back. */
-function write({ path, text }: NewText, expired: () => boolean): void {
+function write({ directory = '/', path, text }: NewText, expired: () => boolean): void {
+  // A shared directory that is gone must not come back as one that only root may enter.
+  statSync(directory);
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const temporary = join(dirname(path), `.new-${basename(path)}-${thisNode()}`);
   const old = statSync(path, { throwIfNoEntry: false });

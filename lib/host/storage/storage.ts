@@ -68,9 +68,9 @@ export class SharedStorage {
     return paths.map((path) => kindOf(found.get(path)));
   }
 
-  /** Replaces a file atomically and durably. It keeps its owner and mode, and a missing directory is made. */
+  /** Replaces a file atomically and durably. It keeps its owner and mode, and a missing subdirectory is made. */
   async write(path: string, text: string): Promise<void> {
-    await this.perform({ op: 'write', path, text });
+    await this.perform({ op: 'write', directory: this.directory, path, text });
   }
 
   /** Overwrites the beginning of a file, and returns whether it exists. For frequent writes: not atomic, and durable only with `sync`. */

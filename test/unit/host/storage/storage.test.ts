@@ -204,3 +204,10 @@ test("a path missing from stat's output is an error, not absent, since the outpu
   await t.rejects(kindsAfter(said, ''), { id: 'storage-error', message: /no answer/ });
   await t.rejects(kindsAfter('', ''), { id: 'storage-error', message: /no answer/ });
 });
+
+test('a write does not create a shared directory that is gone', async (t) => {
+  const shared = join(fixture(t), 'gone');
+  const failure = await failureFrom(() => storageOf(shared).write(join(shared, 'new', 'file'), 'text'));
+  t.equal(failure.id, 'storage-error');
+  t.strictSame(await storageOf(shared).kinds([shared]), ['absent']);
+});
