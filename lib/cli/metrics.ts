@@ -26,6 +26,8 @@ function gauges(report: StatusReport, now: number): Gauge[] {
   const { state, thisNode, activeNode, nodes, readiness, members, units, services, lastBackup } = report;
   const hasCluster = thisNode !== undefined;
   const pair = { address: report.address ?? '' };
+  // A resource has a line for each of its reasons.
+  const degraded = new Set(report.degraded.map((line) => line.split(' on ')[0]));
   const count = (list: readonly unknown[]): Sample[] => (hasCluster ? [[list.length]] : []);
   return [
     ['build_info', 'The installed version of xcatha.', [[1, { version: release }]]],
@@ -70,7 +72,7 @@ function gauges(report: StatusReport, now: number): Gauge[] {
       'Whether a service has its processes and ports. Only the active node reports it.',
       services.map(({ name, problem }) => [problem === undefined, { service: name }]),
     ],
-    ['degraded_resources', 'The number of resources that are degraded.', count(report.degraded)],
+    ['degraded_resources', 'The number of resources that are degraded.', count([...degraded])],
     ['failed_actions', 'The number of failed actions that have not been cleaned up.', count(report.failures)],
     [
       'shared_directory_up',

@@ -1,4 +1,4 @@
-import { anyAnswersPing } from '../../host/network/neighbours';
+import { answersPing } from '../../host/network/neighbours';
 import { type ClusterAccess, queryCib } from '../../pacemaker/access';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import type { ClusterState, FailedAction, ResourceStatus } from '../../pacemaker/crm-mon';
@@ -23,8 +23,8 @@ export interface Situation extends ClusterState {
   readonly activeNode: string | undefined;
   /** The node that has left the cluster while the group was unmanaged there. The role of such a resource is `Unknown`. */
   readonly absentNode?: string | undefined;
-  /** Whether the virtual address still answers without that node, as when only Pacemaker was stopped there. */
-  readonly isAddressUp?: boolean;
+  /** Whether the virtual address still answers without that node, as when only Pacemaker was stopped there. Undefined if unknown. */
+  readonly isAddressUp?: boolean | undefined;
 }
 
 /** A failed action, in one line. */
@@ -35,31 +35,34 @@ export function failedText({ resource, task, node, reason, meaning }: FailedActi
 /** Returns the state of the cluster, including stopped resources. @throws Failure `cluster-down`, `unreadable-xml`. */
 export async function clusterSituation(access: ClusterAccess = {}): Promise<Situation> {
   const state = await clusterState(['--inactive', '--fence-history=2'], access);
-  if (state.nodes.every(({ isMember }) => isMember) && !state.resources.some(({ pending }) => pending))
-    return situationOf(state);
+  const areAllPresent = state.nodes.every(({ isMember }) => isMember);
+  const isAnyPending = state.resources.some(({ pending }) => pending);
+  if (areAllPresent && !isAnyPending) return situationOf(state);
   const cib = await queryCib(access);
   const situation = situationOf({ ...state, resources: correctedResources(state, cib) });
   const ip = situation.absentNode && registeredParameters(cib)?.[vip.name]?.ip;
-  return ip ? { ...situation, isAddressUp: await anyAnswersPing([ip]) } : situation;
+  return ip ? { ...situation, isAddressUp: await answersPing(ip) } : situation;
 }
 
 /**
  * Corrects crm_mon from the CIB. It calls an unmanaged resource `Started` on a node that has left, and up to 2.1.5 omits a group or clone
  * of such resources. A pending start is `Started` too, if a monitor on the previous node is still pending after a degraded result.
  */
-function correctedResources({ nodes: all, resources }: ClusterState, cib: Cib): ResourceStatus[] {
-  const absent = all.flatMap(({ name, isMember }) => (isMember ? [] : name));
+function correctedResources(state: ClusterState, cib: Cib): ResourceStatus[] {
+  const absent = state.nodes.filter(({ isMember }) => !isMember).map(({ name }) => name);
   const history = allOperations(cib).filter(({ interval }) => interval === 0);
-  const on = (id: string, node: string) => history.filter((one) => one.resource === id && one.node === node);
+  const historyOf = (id: string, node: string) => history.filter((one) => one.resource === id && one.node === node);
   const omitted = primitives(cib)
     .map(resourceStatus)
-    .filter(({ id }) => !resources.some((one) => one.id === id))
-    .map((one) => ({ ...one, nodes: absent.filter((node) => !showsStopped(latest(on(one.id, node)))) }));
-  return [...resources, ...omitted].map((one) => {
-    const { id, managed, nodes } = one;
+    .filter(({ id }) => !state.resources.some((one) => one.id === id))
+    .map((one) => ({ ...one, nodes: absent.filter((node) => !showsStopped(latest(historyOf(one.id, node)))) }));
+  return [...state.resources, ...omitted].map((resource) => {
+    const { id, managed, nodes } = resource;
     const isLeft = !managed && nodes.length > 0 && nodes.every((node) => absent.includes(node));
-    const isStarting = nodes.some((node) => on(id, node).some((op) => op.task === 'start' && op.code === pendingCode));
-    return { ...one, role: isLeft ? 'Unknown' : isStarting ? 'Starting' : one.role };
+    if (isLeft) return { ...resource, role: 'Unknown' };
+    const operations = nodes.flatMap((node) => historyOf(id, node));
+    const isStarting = operations.some(({ task, code }) => task === 'start' && code === pendingCode);
+    return isStarting ? { ...resource, role: 'Starting' } : resource;
   });
 }
 
@@ -79,7 +82,8 @@ export function situationOf(state: ClusterState): Situation {
 export function whyUnknown({ nodes, resources, absentNode, isAddressUp }: Situation): string | undefined {
   const lost = nodes.find(({ name, unclean }) => unclean && name === resources[0]?.nodes[0]);
   if (lost) return `it ran on ${lost.name}, which has failed and is not yet fenced`;
-  return isAddressUp ? `it ran on ${absentNode}, which has left the cluster; its address still answers` : undefined;
+  if (absentNode === undefined || isAddressUp === false) return undefined;
+  return `it ran on ${absentNode}, which has left the cluster${isAddressUp ? '; its address still answers' : ''}`;
 }
 
 /** The one node where every resource is started, or undefined. */

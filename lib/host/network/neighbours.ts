@@ -66,11 +66,16 @@ async function pinged(ip: string, nic: string, deadline: Deadline): Promise<stri
   return address === 'nobody' ? 'unknown' : address;
 }
 
+/** Whether the address answers ping within a second. Undefined if ping is not installed. */
+export async function answersPing(ip: string): Promise<boolean | undefined> {
+  const { code, missing } = await run('ping', ['-n', '-c', '1', '-w', '1', ip], { timeoutMs: 2000 });
+  return missing ? undefined : code === 0;
+}
+
 /** Whether any of the addresses answers ping within a second. True if ping is not installed. */
 export async function anyAnswersPing(addresses: readonly string[]): Promise<boolean> {
   const pings = addresses.map(async (ip) => {
-    const { code, missing } = await run('ping', ['-n', '-c', '1', '-w', '1', ip], { timeoutMs: 2000 });
-    if (code !== 0 && !missing) throw new Error(`${ip} does not answer`);
+    if ((await answersPing(ip)) === false) throw new Error(`${ip} does not answer`);
   });
   return succeeds(Promise.any(pings));
 }

@@ -43,7 +43,7 @@ export const vipFree: Step = {
   title: ({ address }) => `virtual address ${address.ip} is not in use`,
 
   async check({ address, activeOn, owner, node, registered }) {
-    if (activeOn !== undefined) return StepPlan.done(`it is managed by the cluster, active on ${activeOn}`);
+    if (activeOn !== undefined) return StepPlan.done('it is managed by the cluster');
     const other = await otherHostAnswering(address.ip, address.nic, Deadline.in(limitMs));
     if (other === undefined) return StepPlan.done('no host answers for it');
     if (owner?.state === 'held' && owner.node !== node && !registered) {

@@ -1,20 +1,22 @@
 import { type Test, test } from 'tap';
 import { buildStatusReport, statusCode } from '../../../../lib/check/status/report';
+import { statusAsMetrics } from '../../../../lib/cli/metrics';
 import { statusAsJson } from '../../../../lib/cli/status';
 import { groupFailures } from '../../../../lib/cluster/state/failures';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import type * as Situations from '../../../../lib/cluster/state/situation';
 import { groupNode } from '../../../../lib/inspection/rules/admission';
 import { parseCib } from '../../../../lib/pacemaker/cib';
+import { vipFree } from '../../../../lib/setup/steps/activation';
 import { checked, type Edits, goodFacts, recorded } from '../samples';
 
 const same = (text: string) => text;
 const members = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db', 'xcat-services'];
 
 /** The cluster as mn2 reads it, from what crm_mon and cibadmin printed there. */
-async function clusterFrom(t: Test, name: string, { cib = same, mon = same }: Edits = {}, answersPing = false) {
+async function clusterFrom(t: Test, name: string, { cib = same, mon = same }: Edits = {}, ping: object = { code: 1 }) {
   const texts = { cibadmin: cib(recorded(`cib-${name}.xml`)), crm_mon: mon(recorded(`crm_mon-${name}.xml`)) };
-  const run = async (program: string) => ({ code: program in texts || answersPing ? 0 : 1, stdout: texts[program] });
+  const run = async (program: string) => (program in texts ? { code: 0, stdout: texts[program] } : ping);
   const { clusterSituation } = t.mockRequire<typeof Situations>('../../../../lib/cluster/state/situation.js', {
     '../../../../lib/host/programs/run.js': { run },
   });
@@ -39,7 +41,8 @@ async function reportsOn(cluster) {
     leaseWaits: { known: [] },
     isRetryTimerActive: { known: true },
   });
-  return { code: statusCode(report), status: JSON.parse(statusAsJson(report)), checks: checked(facts) };
+  const metrics = statusAsMetrics(report, new Date());
+  return { metrics, code: statusCode(report), status: JSON.parse(statusAsJson(report)), checks: checked(facts) };
 }
 
 // mn1 was the active node, and was shut down in maintenance mode.
@@ -73,7 +76,7 @@ test('the outage is also reported if crm_mon lists the group as started on the o
 });
 
 test('the state is unknown if the address still answers, or the node has not left cleanly', async (t) => {
-  const serving = await reportsOn(await clusterFrom(t, left, {}, true));
+  const serving = await reportsOn(await clusterFrom(t, left, {}, { code: 0 }));
   t.match(serving, { code: 2, status: { state: 'unknown', clusterProblem: /its address still answers$/ } });
   const mon = (text: string) => text.replace(/(<node name="mn1"[^>]* unclean=)"false"/, '$1"true"');
   const lost = await reportsOn(await clusterFrom(t, left, { mon }));
@@ -139,4 +142,23 @@ test("one monitor's result does not hide that of the other, and the same fault i
   const both = await degraded(t, asMonitor(5000, { 60000: '[config-invalid] dhcpd' }));
   t.strictSame(both, ['[config-invalid]', '[config-replaced]']);
   t.strictSame(await degraded(t, asMonitor(5000, { 60000: '[config-replaced] dhcpd' })), ['[config-replaced]']);
+});
+
+test('a resource with two reasons counts as one degraded resource', async (t) => {
+  const cluster = await clusterFrom(t, probed, asMonitor(5000, { 60000: '[config-invalid] dhcpd' }));
+  t.match((await reportsOn(cluster)).metrics, /^xcatha_degraded_resources 1$/m);
+});
+
+test('without ping, nothing is said about the address of a node that has left', async (t) => {
+  const { code, status } = await reportsOn(await clusterFrom(t, left, {}, { code: 127, missing: true }));
+  t.strictSame(
+    [code, status.state, status.clusterProblem],
+    [2, 'unknown', 'it ran on mn1, which has left the cluster'],
+  );
+});
+
+test("the set-up's plan does not call a node active that has left", async (t) => {
+  const plan = JSON.stringify(await vipFree.check({ activeOn: groupNode(await clusterFrom(t, left)) }));
+  t.match(plan, 'managed by the cluster');
+  t.notMatch(plan, 'active on');
 });
