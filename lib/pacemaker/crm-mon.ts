@@ -93,13 +93,20 @@ export async function parseClusterState(text: string) {
 }
 
 function nodeStatus({ attributes }: XmlElement): NodeStatus {
-  const { name = '', id = '', expected_up: isExpected, resources_running: running } = attributes;
-  const is = (flag: string) => attributes[flag] === 'true';
-  const [isMember, unclean, maintenance] = [is('online'), is('unclean'), is('maintenance')];
   // A node that joins or leaves is "pending": Pacemaker reports it as online and in standby, whether it is or not.
-  const [online, standby] = [isMember && !is('pending'), is('standby') && !is('pending')];
-  const isUnseen = unclean && !isMember && isExpected === 'false' && running === '0';
-  return { name, id, online, isMember, standby, maintenance, unclean, ...(isUnseen && { isUnseen }) };
+  const pending = attributes.pending === 'true';
+  const { unclean, online, expected_up: isExpected, resources_running: running } = attributes;
+  const isUnseen = unclean === 'true' && online === 'false' && isExpected === 'false' && running === '0';
+  return {
+    name: attributes.name ?? '',
+    id: attributes.id ?? '',
+    online: attributes.online === 'true' && !pending,
+    isMember: attributes.online === 'true',
+    standby: attributes.standby === 'true' && !pending,
+    maintenance: attributes.maintenance === 'true',
+    unclean: attributes.unclean === 'true',
+    ...(isUnseen && { isUnseen }),
+  };
 }
 
 /** crm_simulate writes the same element. A primitive of the CIB reads as a resource that is stopped and unmanaged. */

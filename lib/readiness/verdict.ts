@@ -38,8 +38,7 @@ export function readinessOf(cluster: Cluster, forecast: Forecast, published: Pub
   const { nodes, activeNode } = cluster.situation;
   const unfenced = nodes.flatMap((one) => (one.name === activeNode && one.unclean && nodeFinding(one.name, one)) || []);
   return passiveNodes(cluster).map((node) => {
-    const [own, drill] = [readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node)];
-    const tested: Readiness = drill ? { ...own, state: 'not-ready', reasons: [...own.reasons, drill] } : own;
+    const tested = withDrill(readinessByVerdict(cluster, node, published, now), failedDrillFinding(cluster.cib, node));
     const obstacles = [...unfenced, ...takeoverObstacles(cluster, forecast, node)];
     if (obstacles.length === 0) return tested;
     const unfit = obstacles.map(({ severity, evidence, remedy = '' }) => ({
@@ -54,6 +53,10 @@ export function readinessOf(cluster: Cluster, forecast: Forecast, published: Pub
   });
 }
 
+function withDrill(tested: Readiness, failure: Finding | undefined): Readiness {
+  return failure ? { ...tested, state: 'not-ready', reasons: [...tested.reasons, failure] } : tested;
+}
+
 /** The readiness as it would be without the note of a failed drill, which must not prevent the next one. */
 export function withoutFailedDrill(readiness: Readiness): Readiness {
   const reasons = readiness.reasons.filter(({ id }) => id !== failedDrillId);
@@ -63,7 +66,8 @@ export function withoutFailedDrill(readiness: Readiness): Readiness {
 
 function readinessByVerdict(cluster: Cluster, node: string, published: Published, now: number): Readiness {
   const { verdicts, testing, isTimerActive } = published;
-  const [verdict, isOwn] = [verdicts.get(node), node === cluster.node];
+  const verdict = verdicts.get(node);
+  const isOwn = node === cluster.node;
   // By the reader's clock, since clocks may differ. One that was set back must not keep a verdict fresh.
   const age = verdict ? Math.round(now - (isOwn ? verdict.at : (verdict.activeAt ?? verdict.at))) : 0;
   const aheadSeconds = age < -clockToleranceSeconds ? -age : undefined;

@@ -15,7 +15,8 @@ type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'rea
  * failed result per resource and node, and "degraded" overwrites it: `counts` are the fail counts that are left without their action.
  */
 export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly situation: Situation }) {
-  const [history, published] = [operations(cib), deferredResults(cib)];
+  const history = operations(cib);
+  const published = deferredResults(cib);
   const ids = [...situation.resources.map(({ id }) => id), ...storageIds(cib)];
   const own = situation.failures.filter(({ resource }) => ids.includes(resource));
   const recorded = own.filter(({ code }) => code === ReturnCode.degraded);
@@ -42,7 +43,8 @@ export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly 
 export function deferredResults(cib: Cib): DegradedResult[] {
   return nodeStates(cib).flatMap((state) =>
     descendants(state, 'nvpair').flatMap(({ attributes: { name = '', value: reason } }) => {
-      const [monitor, node = ''] = [monitorOfAttribute(name), state.attributes.uname];
+      const monitor = monitorOfAttribute(name);
+      const node = state.attributes.uname ?? '';
       return monitor && reason && !isReplaced(monitor, cib) ? [{ ...monitor, node, reason }] : [];
     }),
   );
