@@ -28,6 +28,7 @@ import { comparisonQuestions } from '../readiness/comparison/facts';
 import type { DetailedFinding } from '../readiness/comparison/file-findings';
 import { firewallCheck, firewallQuestions } from '../readiness/firewall';
 import { stuckBootQuestions, stuckBootsCheck } from './stuck-boots';
+import { withWholeReasons } from './whole-reasons';
 
 /** The questions behind all checks: the site's, and those that the higher layers bring. */
 export function checkQuestions(deadline: Deadline) {
@@ -75,8 +76,9 @@ export interface CheckResult extends DetailedFinding {
 const gatherTimeoutMs = 60_000;
 
 /** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
-export function gatherSiteFacts(): Promise<CheckFacts> {
-  return answersTo(checkQuestions(Deadline.in(gatherTimeoutMs)));
+export async function gatherSiteFacts(): Promise<CheckFacts> {
+  const deadline = Deadline.in(gatherTimeoutMs);
+  return withWholeReasons(await answersTo(checkQuestions(deadline)), deadline);
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */

@@ -103,7 +103,7 @@ function beginningOf({ at, course: [first] }: LastMove, history: readonly Operat
 export function stuckBootQuestions(site: SiteQuestions) {
   const sources: BootSources = {
     ...hostClock(),
-    log: ({ cib, node }) => clusterLog(cib, node, new Date()),
+    log: ({ cib }) => clusterLog(cib, new Date()),
     site: async () => siteOf(valueOrSkip(await site.tables()).site),
     nodelist: async () => enabledRows(valueOrSkip(await site.tables()), 'nodelist'),
   };

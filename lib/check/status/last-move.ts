@@ -1,5 +1,12 @@
 import { groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
-import { type ClusterLog, clusterLog, logDelaySeconds, mergeHistory, type Notice } from '../../cluster/state/log';
+import {
+  type ClusterLog,
+  clusterLog,
+  logDelaySeconds,
+  mergeHistory,
+  type Notice,
+  reasonCompleter,
+} from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/situation';
 import { fields, flag, line, listOf, number, optional, word } from '../../host/files/shape';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
@@ -55,8 +62,10 @@ const departures: Partial<Record<Notice['what'], string>> = {
 /** Publishes how the group came to this node, for a node that was down meanwhile. @throws Failure as queryCluster and runOk. */
 export async function publishMove(deadline: Deadline): Promise<void> {
   const cluster = await queryCluster({ deadline });
-  const move = recordedMove(cluster, await clusterLog(cluster.cib, cluster.node, new Date()), cluster.node);
-  if (move && !move.why.includes('cause unknown')) await publishRecord(nodeAttributes.lastMove, move, deadline);
+  const log = await clusterLog(cluster.cib, new Date());
+  const complete = await reasonCompleter(log.operations, cluster.node, deadline);
+  const move = recordedMove(cluster, { ...log, operations: log.operations.map(complete) }, cluster.node);
+  if (move) await publishRecord(nodeAttributes.lastMove, move, deadline);
 }
 
 export function publishedMoves(deadline: Deadline): Promise<Map<string, LastMove>> {
@@ -75,15 +84,19 @@ export function recordedMove(cluster: Cluster, log: ClusterLog, node: string, mo
     node,
     log.notices.filter(({ what, subject }) => what !== 'fenced' || isNode(subject)),
     situation.resources.map(({ id }) => id),
+    cluster.node,
   );
   const published = moves?.get(node);
-  const isSame = move && published && Math.abs(published.at - move.at) < logDelaySeconds;
-  return isSame ? { ...move, ...published, from: published.from } : move;
+  if (!move || !published || Math.abs(published.at - move.at) >= logDelaySeconds) return move;
+  // A node that was up at the time may know the cause that the active node has missed.
+  const wasDown = log.notices.some(({ what, at }) => what === 'began' && at > move.at);
+  return wasDown || !published.why.includes('cause unknown') ? { ...move, ...published, from: published.from } : move;
 }
 
 /**
  * Reconstructs how the management node came to the active node, from the failures, fencings and requests between its previous start and
- * this one. `members` lists the group's resources, including the site's own. Returns undefined if no successful start is on record.
+ * this one. `members` lists the group's resources, including the site's own. `notices` are from the log of `logNode`. Returns undefined if
+ * no successful start is on record.
  */
 export function lastMove(
   history: readonly OperationRecord[],
@@ -91,6 +104,7 @@ export function lastMove(
   active: string,
   notices: readonly Notice[] = [],
   members: readonly string[] = [],
+  logNode = 'this node',
 ): LastMove | undefined {
   const start = groupStarts(history, active)[0];
   if (start?.code !== 0) return undefined;
@@ -102,8 +116,10 @@ export function lastMove(
   // The log has a gap before Pacemaker started on this node, during which the group may have run anywhere.
   const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
   const previous = latest(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
-  const joinAfter = (time: number) => notices.find((one) => one.what === 'began' && one.at > time);
-  const isRecent = (time: number) => time <= at && time >= (began?.at ?? at - windowSeconds);
+  // If this node was down at the time of the start, the active node may have been restarted too.
+  const rejoin = notices.find((one) => one.what === 'began' && one.at > at);
+  const restart = (rejoin && unloggedJoin(active, at, history, notices)) ?? 0;
+  const isRecent = (time: number) => time <= at && time >= Math.max(began?.at ?? at - windowSeconds, restart);
   const registered = notices.findLast(
     (one) => one.what === 'registered' && isRecent(one.at) && one.at >= (previous?.since ?? 0),
   );
@@ -126,11 +142,12 @@ export function lastMove(
   const here = latest(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
   // A stop or a failure after a fencing shows that the group has run again since, so that fencing is not the cause.
   const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
+  const hasJoinedAfter = (time: number) => notices.some((one) => one.what === 'began' && one.at > time);
   // The fencing of a passive node explains nothing.
   const mayHaveBeenActive = (target: string, fencedAt: number): boolean => {
     // The log of a node that has joined since does not cover this start.
-    if (joinAfter(at)) return previous?.node === target && fencedAt >= at - pauseSeconds;
-    if (!previous || previous.node === target || joinAfter(previous.since)) return true;
+    if (rejoin) return previous?.node === target && previous.since >= restart && fencedAt >= at - pauseSeconds;
+    if (!previous || previous.node === target || hasJoinedAfter(previous.since)) return true;
     return own.some((one) => is(one, 'stop', first) && one.since > previous.since && one.since <= at);
   };
   const fenced = [...fencing, ...loggedFencing(notices)].find(({ target, status, at: text }) => {
@@ -165,9 +182,32 @@ export function lastMove(
   if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
   if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
   if (registered) return withoutDns(move(undefined, 'first start after the set-up', []));
-  const logStart = joinAfter(at) ?? began;
-  const gap = logStart ? `before Pacemaker started on this node (${localTime(logStart.at)})` : 'that led to this start';
+  const logStart = rejoin ?? began;
+  const gap = logStart
+    ? `before Pacemaker started on ${logNode} (${localTime(logStart.at)})`
+    : 'that led to this start';
   return move(undefined, `cause unknown: nothing is on record ${gap}`, []);
+}
+
+/**
+ * Returns when Pacemaker started on a node, if that was before `at` and this node's log has missed it. The CIB keeps the probes of that
+ * moment for the resources that have not run there since, such as the node's own fencing device.
+ */
+function unloggedJoin(
+  node: string,
+  at: number,
+  history: readonly OperationRecord[],
+  notices: readonly Notice[],
+): number | undefined {
+  // The log adds earlier probes of xcatha's own resources.
+  const probes = history.filter(
+    (one) => one.node === node && one.task === 'monitor' && one.interval === 0 && !one.resource.startsWith('xcat-'),
+  );
+  const probed = Math.min(...probes.map(({ since }) => since));
+  const isLogged = notices.some(
+    (one) => one.what === 'joined' && one.subject === node && one.at <= probed + 1 && one.at >= probed - pauseSeconds,
+  );
+  return probed <= at && !isLogged ? probed : undefined;
 }
 
 /**

@@ -47,6 +47,7 @@ import { packagesText } from '../../services/required/required-services';
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { findStuckBoots, hostClock, stuckBootReport } from '../stuck-boots';
+import { withWholeReasons } from '../whole-reasons';
 import { publishedMoves, recordedMove, withoutDns } from './last-move';
 
 /** The overall timeout for gathering the status. */
@@ -75,9 +76,9 @@ export async function statusFacts({ withBoots = false } = {}) {
   /** The cluster's log on this node. */
   const log = once(async () => {
     const here = valueIfKnown(await cluster());
-    return here ? clusterLog(here.cib, here.node, new Date()) : emptyLog;
+    return here ? clusterLog(here.cib, new Date()) : emptyLog;
   });
-  return answersTo({
+  const facts = await answersTo({
     cluster,
     settings: registered,
     storage,
@@ -121,6 +122,7 @@ export async function statusFacts({ withBoots = false } = {}) {
       });
     }),
   });
+  return withWholeReasons(facts, deadline);
 }
 
 /** Builds the report from the facts. Never throws. */

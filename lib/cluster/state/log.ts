@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { filesIn } from '../../host/files/local-file';
 import { run } from '../../host/programs/run';
+import type { Deadline } from '../../ocf/deadline';
 import { attempt, ellipsis } from '../../ocf/failure';
 import { type Cib, listedNodes } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
@@ -63,32 +64,34 @@ const relevantLines = [
   'lrm_rsc_op.*xcat-[a-z0-9.-]+_last_(failure_)?0',
 ].join('|');
 
-/** Reads the log of `node`, which is this one. Never throws. */
-export async function clusterLog(cib: Cib, node: string, now: Date): Promise<ClusterLog> {
+/** Reads this node's log. Never throws. */
+export async function clusterLog(cib: Cib, now: Date): Promise<ClusterLog> {
   const namesById = new Map(listedNodes(cib).map(({ attributes: { id = '', uname = '' } }) => [id, uname]));
-  const log = parseLog(await searchLog(relevantLines), namesById, now);
-  return { ...log, operations: await withWholeReasons(log.operations, node) };
+  return parseLog(await searchLog(relevantLines), namesById, now);
 }
 
-/** Completes the exit reasons that agents on this `node` have shortened for Pacemaker, from their own lines in the log. Never throws. */
-export async function withWholeReasons<T extends Result>(results: readonly T[], node: string): Promise<readonly T[]> {
-  const isShortened = (one: T) => one.node === node && one.reason.endsWith(ellipsis);
-  if (!results.some(isShortened)) return results;
-  const logged = [...(await searchLog(']: (ERROR|WARNING): \\[')).matchAll(/\((\S+)\)\[\d+\]: \w+: (.*)/g)];
-  return results.map((one) => {
+/**
+ * Returns a function that completes the exit reasons that agents on this `node` have shortened for Pacemaker, from their own lines in the
+ * log. The log is searched only if `results` have such a reason. Never throws.
+ */
+export async function reasonCompleter(results: readonly Result[], node: string, deadline: Deadline) {
+  const isShortened = (one: Result) => one.node === node && one.reason.endsWith(ellipsis);
+  const text = results.some(isShortened) ? await searchLog(']: (ERROR|WARNING): \\[', deadline) : '';
+  const logged = [...text.matchAll(/\((\S+)\)\[\d+\]: \w+: (.*)/g)];
+  return <T extends Result>(one: T): T => {
     const start = isShortened(one) && one.reason.slice(0, -ellipsis.length);
     const line = start && logged.findLast(([, resource, text]) => resource === one.resource && text?.startsWith(start));
     return line ? { ...one, reason: line[2] } : one;
-  });
+  };
 }
 
 type Result = Pick<OperationRecord, 'node' | 'resource' | 'reason'>;
 
 /** Searches the present file and the one before it, which may be compressed. */
-async function searchLog(pattern: string): Promise<string> {
+async function searchLog(pattern: string, deadline?: Deadline): Promise<string> {
   const files = attempt(latestFiles) ?? [];
   if (files.length === 0) return '';
-  return (await run('zgrep', ['-h', '-a', '-E', '--', pattern, ...files], { timeoutMs: 10_000 })).stdout;
+  return (await run('zgrep', ['-h', '-a', '-E', '--', pattern, ...files], { timeoutMs: 10_000, deadline })).stdout;
 }
 
 function latestFiles(): string[] {

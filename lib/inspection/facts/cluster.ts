@@ -1,5 +1,4 @@
 import { locationPrefix } from '../../cluster/configuration/model';
-import { withWholeReasons } from '../../cluster/state/log';
 import { clusterSituation, type Situation } from '../../cluster/state/situation';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
@@ -28,8 +27,7 @@ export async function queryCluster(access: ClusterAccess & { readonly deadline: 
     clusterSituation(access),
     replicationFacts(cib, access.deadline),
   ]);
-  const failures = await withWholeReasons(situation.failures, node);
-  return { cib, node, clusterNodes: clusterNodes(cib), situation: { ...situation, failures }, replications };
+  return { cib, node, clusterNodes: clusterNodes(cib), situation, replications };
 }
 
 /** The nodes that are meant to take over. None unless the group runs. */

@@ -1,8 +1,10 @@
 import { test } from 'tap';
+import type * as Moves from '../../../../lib/check/status/last-move';
 import { elapsedSeconds, type LastMove, lastMove, recordedMove } from '../../../../lib/check/status/last-move';
 import { type OperationRecord, operations } from '../../../../lib/cluster/state/history';
 import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
 import type { FencingEvent } from '../../../../lib/cluster/state/situation';
+import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { epochSecondsOf } from '../../../../lib/pacemaker/time';
 import { parseSituation } from '../../crm-mon';
@@ -442,10 +444,10 @@ test('a quick reboot of the only running node is not reported as a move from the
 });
 
 /** How mn2, which has rejoined since, reports the start on mn1 if mn1 has published a move. */
-async function seenAfterRejoin(published: Partial<LastMove>, publisher = 'mn1') {
+async function seenAfterRejoin(published: Partial<LastMove>, publisher = 'mn1', rejoined = at + 100) {
   const situation = await parseSituation(recorded('crm_mon-fenced.xml'));
   const cluster = { cib: await parseCib(recorded('cib-fenced.xml')), situation };
-  const log = { operations: [], notices: [{ what: 'began', subject: '', at: at + 100, exact: true }] };
+  const log = { operations: [], notices: [{ what: 'began', subject: '', at: rejoined, exact: true }] };
   const own = recordedMove(cluster, log, 'mn1');
   return recordedMove(
     cluster,
@@ -456,6 +458,22 @@ async function seenAfterRejoin(published: Partial<LastMove>, publisher = 'mn1') 
 }
 
 test('a node that was down while the active node rebooted does not report a move from itself', async (t) => {
+  const rejoin = { what: 'began', subject: '', at: at + 100, exact: true } as const;
+  const probe = (ago: number) => operation('mn1', 'monitor', at - ago, { resource: 'fence-mn1', code: 7 });
+  const crashed = [operation('mn2', 'start', at - 5000), operation('mn1', 'start', at)];
+  const shutDown = [...crashed, operation('mn2', 'stop', at - 400)];
+  const unknown = { from: undefined, why: /^cause unknown: .* started on this node \(2026-11-25 04:08:07\)$/ };
+  t.match(lastMove([...crashed, probe(200)], [fenced], 'mn1', [rejoin]), unknown);
+  t.match(lastMove([...shutDown, probe(200)], [fenced], 'mn1', [rejoin]), unknown);
+
+  const joined = { what: 'joined', subject: 'mn1', at: at - 203, exact: true } as const;
+  t.equal(lastMove([...crashed, probe(200)], [fenced], 'mn1', [joined, rejoin])?.from, 'mn2', 'it saw mn1 join');
+  t.equal(lastMove([...crashed, probe(9000)], [fenced], 'mn1', [rejoin])?.from, 'mn2', 'mn1 was up all the time');
+  t.equal(lastMove([...shutDown, probe(9000)], [], 'mn1', [rejoin])?.from, 'mn2');
+  t.equal(lastMove([...crashed, probe(-500)], [fenced], 'mn1', [rejoin])?.from, 'mn2', 'a later refresh');
+});
+
+test('a published move without a previous node replaces the one that this node assumes', async (t) => {
   const why = 'the cluster started without mn2';
   const move = await seenAfterRejoin({ from: undefined, why });
   t.strictSame([move.why, move.from, 'from' in move], [why, undefined, true], 'the key stays, for the JSON');
@@ -485,4 +503,21 @@ test('a start after a restore is not attributed to the failure before it, nor do
   const failed = /^restarted in place: start of xcat-shareddata failed on mn1: .* holds no xCAT data set$/;
   t.match(why(`+  ${role}:  @value=Stopped`), failed);
   t.match(why(`-- ${role}`, '04:05:30.000'), failed, 'the failure came later');
+});
+
+test('an unknown cause is published with the name of the node, and counts for a node that was down', async (t) => {
+  const situation = { ...(await parseSituation(recorded('crm_mon-fenced.xml'))), fencing: [] };
+  const cluster = { cib: await parseCib(recorded('cib-fenced.xml')), node: 'mn1', situation };
+  const log = { operations: [], notices: [{ what: 'began', subject: '', at: at - 1, exact: true }] };
+  const published: LastMove[] = [];
+  const { publishMove } = t.mockRequire<typeof Moves>('../../../../lib/check/status/last-move', {
+    '../../../../lib/inspection/facts/cluster': { queryCluster: async () => cluster },
+    '../../../../lib/cluster/state/log': { ...require('../../../../lib/cluster/state/log'), clusterLog: () => log },
+    '../../../../lib/pacemaker/attribute-records': { publishRecord: (_name, move) => published.push(move) },
+  });
+  await publishMove(Deadline.in(60_000));
+  const why = published[0]?.why;
+  t.match(why, /^cause unknown: nothing is on record before Pacemaker started on mn1 /);
+  t.equal((await seenAfterRejoin({ why })).why, why);
+  t.match((await seenAfterRejoin({ why }, 'mn1', at - 5000)).why, /which was fenced/, 'a node that saw it knows better');
 });

@@ -1,7 +1,8 @@
 import { outputFileSync } from 'fs-extra';
 import { test } from 'tap';
 import { type OperationRecord, parseOperation } from '../../../../lib/cluster/state/history';
-import { mergeHistory, parseLog, withWholeReasons } from '../../../../lib/cluster/state/log';
+import { mergeHistory, parseLog, reasonCompleter } from '../../../../lib/cluster/state/log';
+import { Deadline } from '../../../../lib/ocf/deadline';
 import { shortened } from '../../../../lib/ocf/failure';
 import { openLog } from '../../../../lib/ocf/log';
 
@@ -101,7 +102,8 @@ test('a shortened exit reason is completed from the log on the node that wrote i
   const start = `[config-rejected] dhcpd is down: ${'größer (als) '.repeat(9)}`;
   const whole = `${start}Error: invalid line 7`;
   const result = { node: 'mn1', resource: 'xcat-network', reason: shortened(whole, 128) };
-  t.strictSame(await withWholeReasons([result], 'mn1'), [result], 'without a log');
+  const completed = async (results) => results.map(await reasonCompleter(results, 'mn1', Deadline.in(60_000)));
+  t.strictSame(await completed([result]), [result], 'without a log');
   outputFileSync(file, '');
   logOf('xcat-network').warning(`${start}an earlier end`);
   logOf('xcat-network').error(whole);
@@ -112,5 +114,5 @@ test('a shortened exit reason is completed from the log on the node that wrote i
     { ...result, reason: '[config-rejected] dhcpd is down' },
     { ...result, reason: '[not-logged] at all ...' },
   ];
-  t.strictSame(await withWholeReasons([result, ...unchanged], 'mn1'), [{ ...result, reason: whole }, ...unchanged]);
+  t.strictSame(await completed([result, ...unchanged]), [{ ...result, reason: whole }, ...unchanged]);
 });
