@@ -3,5 +3,7 @@ import { parseClusterState } from '../../lib/pacemaker/crm-mon';
 
 /** The situation in recorded XML of crm_mon. */
 export async function parseSituation(text: string) {
-  return situationOf(await parseClusterState(text));
+  const situation = situationOf(await parseClusterState(text));
+  // clusterSituation would ping the address.
+  return situation.absentNode ? { ...situation, isAddressUp: false } : situation;
 }

@@ -519,5 +519,9 @@ test('an unknown cause is published with the name of the node, and counts for a 
   const why = published[0]?.why;
   t.match(why, /^cause unknown: nothing is on record before Pacemaker started on mn1 /);
   t.equal((await seenAfterRejoin({ why })).why, why);
-  t.match((await seenAfterRejoin({ why }, 'mn1', at - 5000)).why, /which was fenced/, 'a node that saw it knows better');
+  t.match(
+    (await seenAfterRejoin({ why }, 'mn1', at - 5000)).why,
+    /which was fenced/,
+    'a node that saw it knows better',
+  );
 });
