@@ -14,14 +14,8 @@ const pauseTable = 'inet xcatha_nfs';
 /** A pause ends by itself after this time, in case the action is killed. */
 const pauseSeconds = 60;
 
-interface Registration {
-  readonly program: string;
-  readonly protocol: string;
-  readonly port: number;
-}
-
 /** What rpcbind lists; nothing on a host that serves NFSv4 only. */
-async function registrations(deadline: Deadline): Promise<Registration[]> {
+async function registrations(deadline: Deadline) {
   const { stdout } = await run('rpcinfo', [], { deadline, timeoutMs: 2000 });
   // An address ends with the two bytes of its port.
   return [...stdout.matchAll(/^ *(\d+) +\d+ +(tcp|udp)6? +\S+\.(\d+)\.(\d+) /gm)].map(

@@ -9,14 +9,7 @@ export interface Directive {
 }
 
 /** The directives outside any section, and those directly in each virtual host. */
-export interface ApacheConfiguration {
-  readonly files: readonly string[];
-  readonly main: readonly Directive[];
-  readonly virtualHosts: readonly {
-    readonly addresses: readonly string[];
-    readonly directives: readonly Directive[];
-  }[];
-}
+export type ApacheConfiguration = Readonly<ReturnType<typeof parseApacheListing>>;
 
 /** Debian, Red Hat and SUSE. */
 const moduleDirectories = ['/usr/lib/apache2/modules', '/usr/lib64/httpd/modules', '/usr/lib64/apache2'];
@@ -33,7 +26,7 @@ export async function apacheConfiguration(program: string, deadline: Deadline): 
   return configuration;
 }
 
-export function parseApacheListing(text: string): ApacheConfiguration {
+export function parseApacheListing(text: string) {
   const main: Directive[] = [];
   const virtualHosts: { addresses: string[]; directives: Directive[] }[] = [];
   // For each open section, the list that takes its directives.

@@ -2,26 +2,11 @@ import { basename } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { unitName } from './unit-files';
 import { bootTarget, declaresStart, type GraphUnit, loadUnitGraph, templateName, type UnitGraph } from './unit-graph';
-import { type Symlink, type UnitLink, unitLinks } from './unit-links';
+import { type UnitLink, unitLinks } from './unit-links';
 
 // Finds what can start a service outside the cluster's control, at boot or on demand.
 
-export interface Starters {
-  /** The service, without its suffix. */
-  readonly name: string;
-  /** Which of the service and its `sockets` are enabled at boot. */
-  readonly enabled: readonly string[];
-  /** The links that enable them, aliases included. */
-  readonly links: readonly Symlink[];
-  /** The service is a System V script that starts at boot. */
-  readonly isEnabledScript: boolean;
-  /** The sockets that activate it, and that can listen while it is stopped. */
-  readonly sockets: readonly string[];
-  /** The socket, timer and path units that activate it and are active now, whether they stop with it or not. */
-  readonly activeTriggers: readonly string[];
-  /** Descriptions of what could still start it after it is disabled and its `sockets` are tied to it. */
-  readonly others: readonly string[];
-}
+export type Starters = Readonly<ReturnType<typeof startersOfService>>;
 
 /** The units of this node. */
 export interface LocalUnits extends UnitGraph {
@@ -42,15 +27,11 @@ export function startersOf(
   const members = [...services, ...controlled].flatMap((name) => local.units.get(unitName(name)) ?? []);
   return services.flatMap((name) => {
     const service = local.units.get(unitName(name));
-    return service?.isLoaded ? [{ name, ...startersOfService(local, service, members) }] : [];
+    return service?.isLoaded ? [startersOfService(name, local, service, members)] : [];
   });
 }
 
-function startersOfService(
-  local: LocalUnits,
-  service: GraphUnit,
-  members: readonly GraphUnit[],
-): Omit<Starters, 'name'> {
+function startersOfService(name: string, local: LocalUnits, service: GraphUnit, members: readonly GraphUnit[]) {
   const independent = independentUnits(local, service, members);
   const activates = ({ triggers, accepts }: GraphUnit) => triggers.includes(service.id) && !accepts;
   const sockets = [...independent.keys()].filter((unit) => unit.id.endsWith('.socket') && activates(unit));
@@ -66,13 +47,21 @@ function startersOfService(
     });
   const upholders = members.filter(({ upholds }) => upholds.includes(service.id)).map(({ id }) => id);
   return {
+    /** The service, without its suffix. */
+    name,
+    /** Which of the service and its `sockets` are enabled at boot. */
     enabled: own.filter((unit) => unit.isEnabled || (unit === service && isEnabledScript)).map(({ id }) => id),
+    /** The links that enable them, aliases included. */
     links: links.map(({ path, target }) => ({ path, target })),
+    /** The service is a System V script that starts at boot. */
     isEnabledScript,
+    /** The sockets that activate it, and that can listen while it is stopped. */
     sockets: sockets.map(({ id }) => id),
+    /** The socket, timer and path units that activate it and are active now, whether they stop with it or not. */
     activeTriggers: [...new Set(local.units.values())]
       .filter((unit) => unit.isActive && activates(unit))
       .map(({ id }) => id),
+    /** Descriptions of what could still start it after it is disabled and its `sockets` are tied to it. */
     others: [...new Set([...others, ...upholders, ...busActivation(service, local)])],
   };
 }

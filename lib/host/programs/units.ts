@@ -75,28 +75,21 @@ async function unitStates(units: readonly string[], deadline: Deadline): Promise
   return timedOut ? undefined : stdout.split('\n\n');
 }
 
-/** What holds for at least one unit of a service. */
-interface UnitActivity {
-  /** As for changingUnits. Also true if systemd is too busy to say. */
-  readonly isChanging: boolean;
-  /** It was stopped cleanly. */
-  readonly isStopped: boolean;
-  /** It has failed, or it is systemd that restarts it. */
-  readonly hasCrashed: boolean;
-  /** How often systemd has restarted the units by itself. */
-  readonly restarts: number;
-}
-
 const crashed = /^SubState=(auto-restart|failed)/m;
 
-export async function unitActivity(units: readonly string[], since: number, deadline: Deadline): Promise<UnitActivity> {
+/** What holds for at least one unit of a service. */
+export async function unitActivity(units: readonly string[], since: number, deadline: Deadline) {
   const states = await unitStates(units, deadline);
   if (!states) return { isChanging: !deadline.passed(), isStopped: false, hasCrashed: false, restarts: 0 };
   const isRetry = (state: string) => /^ActiveState=activating$/m.test(state) && /^NRestarts=[1-9]/m.test(state);
   return {
+    /** As for changingUnits. Also true if systemd is too busy to say. */
     isChanging: states.some((state) => isChanging(state, since, uptimeSeconds())),
+    /** It was stopped cleanly. */
     isStopped: states.some((state) => /^ActiveState=inactive$/m.test(state)),
+    /** It has failed, or it is systemd that restarts it. */
     hasCrashed: states.some((state) => crashed.test(state) || isRetry(state)),
+    /** How often systemd has restarted the units by itself. */
     restarts: states.reduce((sum, state) => sum + Number(/^NRestarts=(\d+)/m.exec(state)?.[1] ?? 0), 0),
   };
 }

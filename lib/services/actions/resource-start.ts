@@ -30,7 +30,6 @@ import {
   chooseServices,
   needsNoXcatd,
   ownedUnitNames,
-  type RequestedServices,
   requestedForAction,
   type ServiceInstance,
   type ServiceOptions,
@@ -43,7 +42,7 @@ import { installFlushHook } from '../xcatd/flush-hook';
 import { runsTftp, xcatdIsUp } from '../xcatd/service';
 import { cancelGeneration, correctDhcp, generateConfigurations } from './pending-config';
 import { recordWorking } from './review-config';
-import { excuseFailure, type StartConditions, startOrFallBack } from './start-recovery';
+import { excuseFailure, startOrFallBack } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
 import { serviceContext } from './with-retries';
@@ -53,24 +52,14 @@ import { serviceContext } from './with-retries';
 /** How long a service waits for another whose start hangs: DHCP for a server of boot files, NFS for DNS, any for xcatd, ms. */
 const otherServiceMs = 30_000;
 
-interface Startup extends StartConditions {
-  readonly options: ServiceOptions;
-  readonly whyDatabaseWaits: () => Promise<Problem | undefined>;
-  readonly asked: RequestedServices;
-  /** The resource's state before any service was touched. */
-  readonly state: Running;
-  /** Why critical services did not come up. */
-  readonly failures: string[];
-  /** The services that did not come up, critical or not. */
-  readonly failed: Set<ServiceName>;
-}
+type Startup = Readonly<Awaited<ReturnType<typeof prepareStart>>>;
 
 /** Chooses the services, and takes over their units for the cluster, unless that was done at boot. */
 export async function prepareStart(
   options: ServiceOptions,
   context: ActionContext,
-  whyDatabaseWaits: Startup['whyDatabaseWaits'],
-): Promise<Startup> {
+  whyDatabaseWaits: () => Promise<Problem | undefined>,
+) {
   const { deadline, log, instance } = context;
   const roleState = await openRoleState(context.node, deadline);
   const known = running.recall(instance);
@@ -120,10 +109,13 @@ export async function prepareStart(
     retry,
     roleState,
     asked,
+    /** The resource's state before any service was touched. */
     state,
     site: cachedSite()?.site ?? site,
-    failures: [],
-    failed: new Set(),
+    /** Why critical services did not come up. */
+    failures: [] as string[],
+    /** The services that did not come up, critical or not. */
+    failed: new Set<ServiceName>(),
   };
 }
 

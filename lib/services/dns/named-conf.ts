@@ -8,16 +8,7 @@ import { namedConfigurations } from './main-files';
 
 // Parses the parts of named's configuration that xcatha needs.
 
-export interface Zone {
-  /** In lower case, with the final dot. */
-  readonly name: string;
-  readonly file: string | undefined;
-  readonly isPrimary: boolean;
-  /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
-  readonly isWritten: boolean;
-  /** The keys in its allow-update. */
-  readonly updateKeys: readonly string[];
-}
+export type Zone = Readonly<ReturnType<typeof zonesIn>[number]>;
 
 /** The zones that distributions declare. */
 export const stockZones =
@@ -28,7 +19,7 @@ export function readNamedConf(site: Pick<SiteTable, 'bindConfig'>): ConfigFiles 
   return readConfigFiles(...namedConfigurations(site));
 }
 
-export function zonesIn(files: ConfigFiles): Zone[] {
+export function zonesIn(files: ConfigFiles) {
   const statements = statementsOf(files);
   const directory = workingDirectory(files, statements);
   const [options] = blocksOf(statements, 'options');
@@ -39,12 +30,15 @@ export function zonesIn(files: ConfigFiles): Zone[] {
     const inherited = isPrimary ? (updaters.get(zone.parent) ?? updaters.get(options)) : [];
     const allowed = updaters.get(zone) ?? inherited ?? [];
     return {
+      /** In lower case, with the final dot. */
       name: absoluteName(unquoted(zone.values[0])),
       file: file ? resolve(directory, pathIn(file)) : undefined,
       isPrimary,
+      /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
       isWritten:
         allowed.some(({ first }) => unquoted(first).toLowerCase() !== 'none') ||
         ['update-policy', 'masters', 'primaries', 'dnssec-policy'].some((keyword) => childOf(zone, keyword)),
+      /** The keys in its allow-update. */
       updateKeys: allowed
         .flatMap((entry) => (entry.keyword === '{' ? entry.body : entry))
         .flatMap(({ keyword, values }) => (keyword === 'key' ? unquoted(values[0]).toLowerCase() : [])),
