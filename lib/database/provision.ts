@@ -105,8 +105,8 @@ export interface Provision {
     deadline: Deadline,
     stop: AbortSignal,
   ) => Promise<void>;
-  /** Removes the database, the account and the settings. @throws Failure `db-provision`. */
-  readonly withdraw: (before: OriginalServerState, deadline: Deadline) => Promise<void>;
+  /** Removes the database and the account from the running server. @throws Failure `db-provision`. */
+  readonly drop: (deadline: Deadline) => Promise<void>;
 }
 
 /** The name that xCAT's own set-up programs give the database. */

@@ -1,7 +1,7 @@
-import { type CommandResult, failureCause } from '../host/programs/run';
+import { type CommandResult, failureCause, missingProgram } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
-import { Failure, type Problem } from '../ocf/failure';
+import type { Problem } from '../ocf/failure';
 import type { DatabaseConnection } from '../xcat/cfgloc';
 import type { ServerEngine } from '../xcat/database-servers';
 import type { PackageNames } from '../xcat/distribution';
@@ -81,10 +81,7 @@ export async function querySiteTable(
   const { host, database } = connection;
   const question = `SELECT COUNT(*) FROM site WHERE ${kind.keyColumn} = 'xcatdport'`;
   const result = await kind.query(question, connection, context);
-  if (result.missing) {
-    const [program] = kind.client.names;
-    throw new Failure('missing-program', `${program} is not installed on this node`);
-  }
+  if (result.missing) throw missingProgram(kind.client.names[0] ?? '');
   if (result.code === 0 && result.stdout.trim() === '1') return undefined;
   if (result.code === 0) return { id: 'db-tables', message: `table site of database ${database} is empty` };
   const known = kind.errorPatterns.find(([meant]) => meant.test(result.stderr))?.[1] ?? 'db-silent';

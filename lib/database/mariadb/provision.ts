@@ -14,15 +14,8 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { serverPathsOf } from '../../xcat/database-servers';
-import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
-import {
-  databaseName,
-  type FileLocation,
-  type OriginalServerState,
-  type Provision,
-  runStatements,
-  type WantedDatabase,
-} from '../provision';
+import { addedAddresses, listensOn, withVirtualListeners } from '../listeners';
+import { databaseName, type Provision, runStatements, type WantedDatabase } from '../provision';
 import { fillTables } from '../sqlite-migration';
 import { missingPrivileges } from './grants';
 import { configuredLocations, locationsInVariables, locationsQuery } from './locations';
@@ -65,25 +58,17 @@ export const mariadbProvision: Provision = {
   location: ({ address, password }) => `mysql:dbname=${databaseName};host=${address}|${account}|${password}`,
   before: async () => ({ unit: mariadbUnit() }),
   isInitialized: async () => holdsData(serverPathsOf('mariadb').data),
-  rightsProblem,
-  fileLocations,
   locallyConfiguredFiles: async (deadline) => (settingsAreShared() ? [] : configuredLocations(deadline)),
   start: ({ unit }, deadline) => startUnit(unit, deadline),
-  missingListeners,
-  listen,
   manualListenSetting: () => (settingsAreShared() ? undefined : listenEverywhere),
-  open,
   hosts: accountHosts,
   admit,
   // It listens on all addresses.
   addAddress: admit,
   dropAddress: (address, deadline) => dropAccounts((host) => host === address, deadline),
   withoutAccess: async (addresses, deadline) => withoutAccess(await accounts(deadline), addresses),
-  close,
-  localize,
   exists: async (deadline) =>
     (await sql(`SHOW DATABASES LIKE '${databaseName}'`, deadline)) !== '' || (await accountHosts(deadline)).length > 0,
-  create,
   fill: async (tables, wanted, deadline, stop) =>
     fillTables(tables, {
       schema: 'DATABASE()',
@@ -92,33 +77,80 @@ export const mariadbProvision: Provision = {
       text,
       sql: (statements) => sql(statements, deadline, databaseName, stop),
     }),
-  withdraw,
+  drop,
+
+  async rightsProblem(deadline) {
+    let answer: string;
+    try {
+      answer = await sql('SELECT CURRENT_USER(); SHOW GRANTS', deadline);
+    } catch (error) {
+      const advice = /access denied/i.test(messageOf(error))
+        ? 'write its password into /root/.my.cnf, as password=… below [client], on both nodes'
+        : 'check that the command mariadb works for root';
+      return `root cannot log in to mariadb (${messageOf(error)}): ${advice}`;
+    }
+    const missing = missingPrivileges(answer);
+    if (missing.length === 0) return undefined;
+    const advice = 'grant that, or name an account with all privileges in /root/.my.cnf, on both nodes';
+    return `root logs in to MariaDB as ${answer.split('\n', 1)[0]}, which lacks ${missing.join(', ')}: ${advice}`;
+  },
+
+  async fileLocations(deadline) {
+    const isRunning = unitProcesses(mariadbUnit()).length > 0;
+    const inUse = isRunning ? locationsInVariables(await sql(locationsQuery, deadline)) : [];
+    return [...inUse, ...(await configuredLocations(deadline))];
+  },
+
+  async missingListeners(virtual, deadline) {
+    const now = await nextListeners(deadline);
+    return addedAddresses(now, await withVirtualListeners(now, virtual, deadline), virtual);
+  },
+
+  /**
+   * Makes MariaDB listen on all addresses, and on those of IPv6 if it had one. Before 10.11 it can bind only one or all, and it does not
+   * start if an address is missing.
+   */
+  async listen(_virtual, deadline) {
+    if (!settingsAreShared()) return;
+    const hasIpv6 = (await nextListeners(deadline)).some(
+      (one) => one === '*' || (familyOf(one) === 6 && one !== '::1'),
+    );
+    await replaceFile(
+      settingsFile(),
+      `# Made by xcatha-setup: xCAT reaches it at the virtual address.\n[mysqld]\nbind-address = ${hasIpv6 ? '*' : '0.0.0.0'}\n`,
+    );
+  },
+
+  async open(_wanted, { unit }, deadline) {
+    if (settingsAreShared()) await restartUnit(unit, deadline);
+  },
+
+  async close(before, hosts, deadline) {
+    await startUnit(before.unit, deadline);
+    await dropAccounts((host) => !hosts.includes(host), deadline);
+    removeFile(settingsFile());
+    await restartUnit(before.unit, deadline);
+  },
+
+  async localize({ address, clients, password }, before, hosts, deadline) {
+    await startUnit(before.unit, deadline);
+    await admit({ address: 'localhost', clients: [], password }, deadline);
+    const isOurs = (host: string) => [address, ...clients].includes(host) && !hosts?.includes(host);
+    // If xCAT had no account before the set-up, all accounts are ours, including those of service nodes.
+    await dropAccounts((host) => (hosts?.length === 0 ? host !== 'localhost' : isOurs(host)), deadline);
+    removeFile(settingsFile());
+    await restartUnit(before.unit, deadline);
+  },
+
+  async create({ address, clients, password }, deadline) {
+    await drop(deadline);
+    await sql(`CREATE DATABASE ${databaseName} DEFAULT CHARACTER SET utf8mb4`, deadline);
+    await grantAccess(['localhost', address, ...clients], password, deadline);
+  },
 };
 
 function holdsData(directory: string): boolean {
   return existsSync(join(directory, 'mysql'));
-}
-
-async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
-  let answer: string;
-  try {
-    answer = await sql('SELECT CURRENT_USER(); SHOW GRANTS', deadline);
-  } catch (error) {
-    const advice = /access denied/i.test(messageOf(error))
-      ? 'write its password into /root/.my.cnf, as password=… below [client], on both nodes'
-      : 'check that the command mariadb works for root';
-    return `root cannot log in to mariadb (${messageOf(error)}): ${advice}`;
-  }
-  const missing = missingPrivileges(answer);
-  if (missing.length === 0) return undefined;
-  const advice = 'grant that, or name an account with all privileges in /root/.my.cnf, on both nodes';
-  return `root logs in to MariaDB as ${answer.split('\n', 1)[0]}, which lacks ${missing.join(', ')}: ${advice}`;
-}
-
-async function fileLocations(deadline: Deadline): Promise<FileLocation[]> {
-  const isRunning = unitProcesses(mariadbUnit()).length > 0;
-  const inUse = isRunning ? locationsInVariables(await sql(locationsQuery, deadline)) : [];
-  return [...inUse, ...(await configuredLocations(deadline))];
 }
 
 function settingsFile(): string {
@@ -153,34 +185,6 @@ async function nextListeners(deadline: Deadline): Promise<string[]> {
   return listenersIn(ours ?? (await sql('SELECT @@bind_address', deadline)));
 }
 
-async function missingListeners(virtual: VirtualAddresses, deadline: Deadline): Promise<string[]> {
-  const now = await nextListeners(deadline);
-  return addedAddresses(now, await withVirtualListeners(now, virtual, deadline), virtual);
-}
-
-/**
- * Makes MariaDB listen on all addresses, and on those of IPv6 if it had one. Before 10.11 it can bind only one or all, and it does not
- * start if an address is missing.
- */
-async function listen(_virtual: VirtualAddresses, deadline: Deadline): Promise<void> {
-  if (!settingsAreShared()) return;
-  const hasIpv6 = (await nextListeners(deadline)).some((one) => one === '*' || (familyOf(one) === 6 && one !== '::1'));
-  await replaceFile(
-    settingsFile(),
-    `# Made by xcatha-setup: xCAT reaches it at the virtual address.\n[mysqld]\nbind-address = ${hasIpv6 ? '*' : '0.0.0.0'}\n`,
-  );
-}
-
-async function open(_wanted: WantedDatabase, { unit }: OriginalServerState, deadline: Deadline): Promise<void> {
-  if (settingsAreShared()) await restartUnit(unit, deadline);
-}
-
-async function create({ address, clients, password }: WantedDatabase, deadline: Deadline): Promise<void> {
-  await drop(deadline);
-  await sql(`CREATE DATABASE ${databaseName} DEFAULT CHARACTER SET utf8mb4`, deadline);
-  await grantAccess(['localhost', address, ...clients], password, deadline);
-}
-
 /**
  * Returns the character set that Perl's driver uses for xCAT's connection (docs/xcat.md, section 3). xCAT sends UTF-8 regardless, so text
  * written with another character set would be read back corrupted. @throws Failure `db-provision`.
@@ -207,28 +211,6 @@ async function grantAccess(hosts: readonly string[], password: string, deadline:
     await sql(`CREATE USER IF NOT EXISTS '${account}'@'${host}' IDENTIFIED BY ${text(password)}`, deadline);
     await sql(`GRANT ALL ON ${databaseName}.* TO '${account}'@'${host}'`, deadline);
   }
-}
-
-async function close(before: OriginalServerState, hosts: readonly string[], deadline: Deadline): Promise<void> {
-  await startUnit(before.unit, deadline);
-  await dropAccounts((host) => !hosts.includes(host), deadline);
-  removeFile(settingsFile());
-  await restartUnit(before.unit, deadline);
-}
-
-async function localize(
-  { address, clients, password }: WantedDatabase,
-  before: OriginalServerState,
-  hosts: readonly string[] | undefined,
-  deadline: Deadline,
-): Promise<void> {
-  await startUnit(before.unit, deadline);
-  await admit({ address: 'localhost', clients: [], password }, deadline);
-  const isOurs = (host: string) => [address, ...clients].includes(host) && !hosts?.includes(host);
-  // If xCAT had no account before the set-up, all accounts are ours, including those of service nodes.
-  await dropAccounts((host) => (hosts?.length === 0 ? host !== 'localhost' : isOurs(host)), deadline);
-  removeFile(settingsFile());
-  await restartUnit(before.unit, deadline);
 }
 
 async function drop(deadline: Deadline): Promise<void> {
@@ -291,12 +273,6 @@ function fits(host: string, address: string): boolean {
     .replaceAll('%', '.*')
     .replaceAll('_', '.');
   return new RegExp(`^${pattern}$`, 'i').test(address);
-}
-
-async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
-  await startUnit(before.unit, deadline);
-  await drop(deadline);
-  await close(before, [], deadline);
 }
 
 /** Runs statements as root, who is authenticated through the socket. */

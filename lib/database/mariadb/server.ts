@@ -4,14 +4,12 @@ import { type CommandResult, isInstalled, type RunOptions, run } from '../../hos
 import { installedUnit } from '../../host/programs/unit-files';
 import { runningUnits } from '../../host/programs/unit-processes';
 import { sharedStorage } from '../../host/storage/storage';
-import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import type { DatabaseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf, sharedConfigurationOf } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
-import { isOlder, type Server, type ServerKind } from '../server-kind';
+import { isOlder, type ServerKind } from '../server-kind';
 
 const namesOfUnit: UnitNames = {
   debian: ['mariadb', 'mysql'],
@@ -34,17 +32,13 @@ export const mariadb: ServerKind = {
   find: async (_port, _deadline, unit) => ({ unit: unit ?? mariadbUnit(), data: serverPathsOf('mariadb').data }),
   dataBelow: async (directory) => [{ unit: 'mariadb', data: `${directory}${serverPathsOf('mariadb').data}` }],
   version: installedVersion,
-  requireFittingVersion,
   ownLog: async (_server, deadline) =>
     (await run('tail', ['--lines=20', '/var/log/mariadb/mariadb.log'], { deadline, timeoutMs: 2000 })).stdout,
-  checkConfig,
-  query,
   adminQuery: (question, _connection, { deadline, statementTimeoutMs }) =>
     runMariadb(['--batch', '--skip-column-names', '--protocol=socket', '-e', question], {
       deadline,
       timeoutMs: statementTimeoutMs + 1000,
     }),
-  lockQuery,
   endSessionCommand: (id) => `${isInstalled('mariadb') ? 'mariadb' : 'mysql'} -e 'KILL ${id}'`,
   keyColumn: '`key`',
   // The latest writes are lost in a crash if the log is not flushed at each commit, or if a table does not use InnoDB.
@@ -58,6 +52,64 @@ export const mariadb: ServerKind = {
     [/ERROR (1044|1045|1049|1130|1142|1698)\b/, 'db-access'],
     [/ERROR 1146\b/, 'db-tables'],
   ],
+
+  /** Requires a server at least as new as the data. It can upgrade older data, but must never open that of a newer version. */
+  async requireFittingVersion({ data }, context) {
+    const { deadline } = context;
+    const kinds = await sharedStorage(data, deadline).kinds([join(data, 'mysql')]);
+    if (kinds[0] !== 'directory') {
+      throw new Failure(
+        'db-no-data',
+        `${data} is not a data directory of MariaDB (no ${data}/mysql); is the right data attached?`,
+      );
+    }
+    const ofData = await versionOfData(data, context);
+    const installed = await installedVersion(context);
+    if (!ofData || !installed || !isOlder(installed, ofData)) return;
+    const versions = `${data} is of MariaDB ${ofData}, this node has ${installed}`;
+    throw new Failure('db-version', `${versions}; install the same version on both nodes`);
+  },
+
+  /** The server reads its options before it prints its help. The other arguments keep it away from the files of the one that runs. */
+  async checkConfig(_server, deadline) {
+    // Enterprise Linux keeps the option files on each host.
+    if (sharedConfigurationOf('mariadb').length === 0) return '';
+    const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
+    return (await runFirstInstalled(serverPrograms, words, { deadline, timeoutMs: 5000 })).stderr;
+  },
+
+  /** Runs a query over xCAT's connection, with a timeout. */
+  async query(question, connection, context) {
+    const { deadline, statementTimeoutMs } = context;
+    const { host, port, user, database, password } = connection;
+    const seconds = Math.max(1, Math.ceil(statementTimeoutMs / 1000));
+    const secret = `[client]\nuser=${quoted(user)}\npassword=${quoted(password)}\n`;
+    const limited = `SET STATEMENT max_statement_time=${seconds} FOR ${question}`;
+    return withSecretFile(secret, async (file) => {
+      // --defaults-file must be the first option. It also keeps root's own option files from being read.
+      const words = [`--defaults-file=${file}`, '--batch', '--skip-column-names', '--protocol=tcp'];
+      const place = [`--connect-timeout=${seconds}`, '-h', host, '-P', String(port), '-e', limited, database];
+      return runMariadb([...words, ...place], { deadline, timeoutMs: statementTimeoutMs + 1000 });
+    });
+  },
+
+  /**
+   * InnoDB names the holder of a row lock. Without a plugin, nothing names that of a metadata lock or of LOCK TABLES, so every client that
+   * does not wait for one itself may be the holder.
+   */
+  lockQuery({ user, database }) {
+    return `WITH RECURSIVE
+    sessions AS (SELECT id, user, db, command, time, trx_id, COALESCE(state, '') RLIKE '^Waiting for .*(lock|table flush)$' AS is_queued
+      FROM information_schema.processlist LEFT JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
+      WHERE id <> CONNECTION_ID() AND command IN ('Sleep', 'Query', 'Execute')),
+    waits AS (SELECT w.id AS waiter, h.id AS holder FROM sessions w, sessions h WHERE w.is_queued AND NOT h.is_queued
+      OR (w.trx_id, h.trx_id) IN (SELECT requesting_trx_id, blocking_trx_id FROM information_schema.innodb_lock_waits)),
+    chain AS (SELECT holder FROM waits JOIN sessions ON id = waiter WHERE user = ${text(user)}
+      UNION SELECT waits.holder FROM waits JOIN chain ON waiter = chain.holder)
+    SELECT CONCAT(id, IF(command = 'Sleep', ' idle', ' busy'), ' session of ', user) FROM sessions JOIN chain ON id = holder
+    WHERE id NOT IN (SELECT waiter FROM waits)
+    ORDER BY user = ${text(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${text(database)}, trx_id IS NULL, time DESC`;
+  },
 };
 
 /** The units that may run it on this distribution. */
@@ -74,23 +126,6 @@ export function mariadbUnit(): string {
     `MariaDB is not installed on this node (no unit ${mariadbUnits().join(' or ')})`,
     ReturnCode.installed,
   );
-}
-
-/** Requires a server at least as new as the data. It can upgrade older data, but must never open that of a newer version. */
-async function requireFittingVersion({ data }: Server, context: DatabaseContext): Promise<void> {
-  const { deadline } = context;
-  const kinds = await sharedStorage(data, deadline).kinds([join(data, 'mysql')]);
-  if (kinds[0] !== 'directory') {
-    throw new Failure(
-      'db-no-data',
-      `${data} is not a data directory of MariaDB (no ${data}/mysql); is the right data attached?`,
-    );
-  }
-  const ofData = await versionOfData(data, context);
-  const installed = await installedVersion(context);
-  if (!ofData || !installed || !isOlder(installed, ofData)) return;
-  const versions = `${data} is of MariaDB ${ofData}, this node has ${installed}`;
-  throw new Failure('db-version', `${versions}; install the same version on both nodes`);
 }
 
 /** The upgrade of the system tables that is due because the installed server is of a newer series than the data. @throws Failure `storage-*`. */
@@ -126,32 +161,6 @@ async function installedVersion({ deadline }: DatabaseContext): Promise<string |
   return versionIn((await runFirstInstalled(serverPrograms, ['--version'], { deadline, timeoutMs: 5000 })).stdout);
 }
 
-/** The server reads its options before it prints its help. The other arguments keep it away from the files of the one that runs. */
-async function checkConfig(_server: Server, deadline: Deadline): Promise<string> {
-  // Enterprise Linux keeps the option files on each host.
-  if (sharedConfigurationOf('mariadb').length === 0) return '';
-  const words = ['--help', '--verbose', '--datadir=/proc', '--skip-log-bin'];
-  return (await runFirstInstalled(serverPrograms, words, { deadline, timeoutMs: 5000 })).stderr;
-}
-
-/**
- * InnoDB names the holder of a row lock. Without a plugin, nothing names that of a metadata lock or of LOCK TABLES, so every client that
- * does not wait for one itself may be the holder.
- */
-function lockQuery({ user, database }: DatabaseConnection): string {
-  return `WITH RECURSIVE
-    sessions AS (SELECT id, user, db, command, time, trx_id, COALESCE(state, '') RLIKE '^Waiting for .*(lock|table flush)$' AS is_queued
-      FROM information_schema.processlist LEFT JOIN information_schema.innodb_trx ON trx_mysql_thread_id = id
-      WHERE id <> CONNECTION_ID() AND command IN ('Sleep', 'Query', 'Execute')),
-    waits AS (SELECT w.id AS waiter, h.id AS holder FROM sessions w, sessions h WHERE w.is_queued AND NOT h.is_queued
-      OR (w.trx_id, h.trx_id) IN (SELECT requesting_trx_id, blocking_trx_id FROM information_schema.innodb_lock_waits)),
-    chain AS (SELECT holder FROM waits JOIN sessions ON id = waiter WHERE user = ${text(user)}
-      UNION SELECT waits.holder FROM waits JOIN chain ON waiter = chain.holder)
-    SELECT CONCAT(id, IF(command = 'Sleep', ' idle', ' busy'), ' session of ', user) FROM sessions JOIN chain ON id = holder
-    WHERE id NOT IN (SELECT waiter FROM waits)
-    ORDER BY user = ${text(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${text(database)}, trx_id IS NULL, time DESC`;
-}
-
 /** Quotes a text for SQL. */
 export function text(value: string): string {
   return `'${value.replace(/[\\']/g, '\\$&')}'`;
@@ -169,25 +178,6 @@ export async function runFirstInstalled(
 ): Promise<CommandResult> {
   const result = await run(name, args, options);
   return result.missing && next !== undefined ? runFirstInstalled([next, ...others], args, options) : result;
-}
-
-/** Runs a query over xCAT's connection, with a timeout. */
-async function query(
-  question: string,
-  connection: DatabaseConnection,
-  context: DatabaseContext,
-): Promise<CommandResult> {
-  const { deadline, statementTimeoutMs } = context;
-  const { host, port, user, database, password } = connection;
-  const seconds = Math.max(1, Math.ceil(statementTimeoutMs / 1000));
-  const secret = `[client]\nuser=${quoted(user)}\npassword=${quoted(password)}\n`;
-  const limited = `SET STATEMENT max_statement_time=${seconds} FOR ${question}`;
-  return withSecretFile(secret, async (file) => {
-    // --defaults-file must be the first option. It also keeps root's own option files from being read.
-    const words = [`--defaults-file=${file}`, '--batch', '--skip-column-names', '--protocol=tcp'];
-    const place = [`--connect-timeout=${seconds}`, '-h', host, '-P', String(port), '-e', limited, database];
-    return runMariadb([...words, ...place], { deadline, timeoutMs: statementTimeoutMs + 1000 });
-  });
 }
 
 /** Quotes a value for an option file (MariaDB's documentation, "Configuring MariaDB with Option Files"). */

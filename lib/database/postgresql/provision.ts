@@ -11,7 +11,6 @@ import { type DatabaseConnection, parseCfgloc, parseConnection, readCfgloc } fro
 import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
 import {
   databaseName,
-  type FileLocation,
   type OriginalServerState,
   type Provision,
   runStatements,
@@ -34,7 +33,6 @@ const localMark = ' # made by xcatha-setup remove';
 export const postgresqlProvision: Provision = {
   account,
   passwordVariable: 'XCATPGPW',
-  missing,
   plan: ({ address, clients }) => [
     'start PostgreSQL',
     `add ${address} to listen_addresses; ALTER SYSTEM SET lc_messages = 'C'`,
@@ -44,24 +42,12 @@ export const postgresqlProvision: Provision = {
   location: ({ address, password }) => `Pg:dbname=${databaseName};host=${address}|${account}|${password}`,
   before,
   isInitialized: async (deadline) => existsSync(join((await localServer(deadline)).data, 'PG_VERSION')),
-  rightsProblem,
-  fileLocations,
   // Its configuration moves with the data.
   locallyConfiguredFiles: async () => [],
   start,
-  missingListeners,
-  listen,
-  open,
   // PostgreSQL keeps the allowed hosts in pg_hba.conf, which `open` edits.
   hosts: async () => [],
   admit,
-  addAddress,
-  dropAddress,
-  withoutAccess,
-  close,
-  localize: (wanted, before, _hosts, deadline) => localize(wanted.virtual, before, deadline),
-  exists,
-  create,
   fill: (tables, _wanted, deadline, stop) =>
     fillTables(tables, {
       schema: 'CURRENT_SCHEMA()',
@@ -70,15 +56,121 @@ export const postgresqlProvision: Provision = {
       text,
       sql: (statements) => sql(statements, deadline, databaseName, stop),
     }),
-  withdraw,
-};
+  drop,
 
-function missing(): string[] {
-  const program = hasClusters() ? '/usr/bin/pg_lsclusters' : '/usr/bin/postgres';
-  const packages = hasClusters() ? 'postgresql' : 'postgresql-server';
-  if (existsSync(program) || (!hasClusters() && pgdgVersions().length > 0)) return [];
-  return [`PostgreSQL is not installed (no ${program}): install the package ${packages}`];
-}
+  missing() {
+    const program = hasClusters() ? '/usr/bin/pg_lsclusters' : '/usr/bin/postgres';
+    const packages = hasClusters() ? 'postgresql' : 'postgresql-server';
+    if (existsSync(program) || (!hasClusters() && pgdgVersions().length > 0)) return [];
+    return [`PostgreSQL is not installed (no ${program}): install the package ${packages}`];
+  },
+
+  async rightsProblem(deadline) {
+    try {
+      if ((await sql('SHOW is_superuser', deadline)) === 'on') return undefined;
+      return 'the role postgres is not a superuser of PostgreSQL: make it one (ALTER ROLE postgres SUPERUSER)';
+    } catch (error) {
+      const advice = 'allow login without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
+      return `the user postgres cannot log in to PostgreSQL (${messageOf(error)}): ${advice}`;
+    }
+  },
+
+  /** The WAL directory has no setting: it is a symbolic link in the data directory, as tablespaces are. */
+  async fileLocations(deadline) {
+    const { unit, data } = await localServer(deadline);
+    const configured = { what: 'data directory', path: data };
+    if (unitProcesses(unit).length === 0) return [configured];
+    const answer = await sql(
+      `SELECT 'tablespace ' || spcname, pg_tablespace_location(oid) FROM pg_tablespace;
+      SELECT name, setting FROM pg_settings WHERE name IN ('data_directory', 'config_file', 'hba_file')`,
+      deadline,
+    );
+    return [
+      ...[...answer.matchAll(/^(.+?)\|(\/.*)$/gm)].map(([, what = '', path = '']) => ({ what, path })),
+      configured,
+    ];
+  },
+
+  async missingListeners(virtual, deadline) {
+    return addedAddresses(await nextListeners(deadline), await wantedListeners(virtual, deadline), virtual);
+  },
+
+  async listen(virtual, deadline) {
+    const wanted = await wantedListeners(virtual, deadline);
+    await editListeners(() => wanted, deadline);
+  },
+
+  async open({ address, clients }, { unit }, deadline) {
+    // Monitors parse the server's reason for refusing a connection, so it must be in English.
+    await sql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
+    await grantAccess([address, ...clients], mark, deadline);
+    await restartUnit(unit, deadline);
+  },
+
+  async addAddress(wanted, deadline) {
+    await editListeners((now) => (listensOn(now, wanted.address) ? now : [...now, wanted.address]), deadline);
+    await admit(wanted, deadline);
+  },
+
+  async dropAddress(address, deadline) {
+    await editListeners((now) => now.filter((one) => one !== address), deadline);
+    await editHbaRules(await hbaRules([address], mark, deadline), [], deadline);
+    await sql('SELECT pg_reload_conf()', deadline);
+  },
+
+  /**
+   * Returns the addresses from which xCAT cannot log in, according to the server's own view of pg_hba.conf. The first matching rule applies,
+   * and xCAT can authenticate only by password.
+   */
+  async withoutAccess(addresses, deadline) {
+    if (addresses.length === 0) return [];
+    const isAddress = (column: string) => `${column} ~ '^[0-9a-f.:]+$'`;
+    const inNetwork = `(client & netmask::inet) = (address::inet & netmask::inet)`;
+    const first = `SELECT auth_method FROM pg_hba_file_rules
+    WHERE type LIKE 'host%' AND type <> 'hostssl' AND error IS NULL
+      AND database && '{all,${databaseName}}' AND user_name && '{all,${account}}'
+      AND (address = 'all' OR CASE WHEN ${isAddress('address')} AND family(address::inet) = family(client) THEN ${inNetwork} ELSE false END)
+    ORDER BY line_number LIMIT 1`;
+    const clients = addresses.map((address) => `('${address}'::inet)`).join(', ');
+    const open = `('md5', 'scram-sha-256', 'password', 'trust')`;
+    const answer = await sql(
+      `SELECT host(client) FROM (VALUES ${clients}) AS them (client) WHERE COALESCE((${first}) NOT IN ${open}, true)`,
+      deadline,
+    );
+    return answer.split('\n').filter(Boolean);
+  },
+
+  async close(before, _hosts, deadline) {
+    await start(before, deadline);
+    await listenAt(before.listens, deadline);
+    await editHbaRules([mark], [], deadline);
+    await restartUnit(before.unit, deadline);
+  },
+
+  async localize({ virtual }, before, _hosts, deadline) {
+    await start(before, deadline);
+    const original = before.listens === undefined ? await listenersInFile(deadline) : wordsOf(before.listens);
+    const now = await nextListeners(deadline);
+    // A value that the administrator has extended since the set-up stays.
+    if (now.every((one) => ['localhost', ...virtual, ...original].includes(one)))
+      await listenAt(original.some((one) => virtual.includes(one)) ? undefined : before.listens, deadline);
+    // Red Hat's default for localhost is ident authentication, which fails because xCAT runs as root, not as xcatadm.
+    await grantAccess(['127.0.0.1', '::1'], localMark, deadline);
+    await restartUnit(before.unit, deadline);
+  },
+
+  async exists(deadline) {
+    const names = `SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles`;
+    return (await sql(names, deadline)).split('\n').some((name) => name === databaseName || name === account);
+  },
+
+  /** Creates the account and its database. The account must be the owner, because from PostgreSQL 15 on no other may create tables. */
+  async create({ password }, deadline) {
+    await drop(deadline);
+    await sql(`CREATE ROLE ${account} LOGIN PASSWORD ${text(password)}`, deadline);
+    await sql(`CREATE DATABASE ${databaseName} OWNER ${account}`, deadline);
+  },
+};
 
 /** xCAT's connection to PostgreSQL; one to the default port while xCAT uses another engine. */
 export async function xcatConnection(deadline: Deadline): Promise<DatabaseConnection> {
@@ -96,48 +188,9 @@ async function before(deadline: Deadline): Promise<OriginalServerState> {
   return { unit, ...(own === undefined ? {} : { listens: own }) };
 }
 
-async function rightsProblem(deadline: Deadline): Promise<string | undefined> {
-  try {
-    if ((await sql('SHOW is_superuser', deadline)) === 'on') return undefined;
-    return 'the role postgres is not a superuser of PostgreSQL: make it one (ALTER ROLE postgres SUPERUSER)';
-  } catch (error) {
-    const advice = 'allow login without a password, with "local all postgres peer" as the first rule of pg_hba.conf';
-    return `the user postgres cannot log in to PostgreSQL (${messageOf(error)}): ${advice}`;
-  }
-}
-
-/** The WAL directory has no setting: it is a symbolic link in the data directory, as tablespaces are. */
-async function fileLocations(deadline: Deadline): Promise<FileLocation[]> {
-  const { unit, data } = await localServer(deadline);
-  const configured = { what: 'data directory', path: data };
-  if (unitProcesses(unit).length === 0) return [configured];
-  const answer = await sql(
-    `SELECT 'tablespace ' || spcname, pg_tablespace_location(oid) FROM pg_tablespace;
-      SELECT name, setting FROM pg_settings WHERE name IN ('data_directory', 'config_file', 'hba_file')`,
-    deadline,
-  );
-  return [...[...answer.matchAll(/^(.+?)\|(\/.*)$/gm)].map(([, what = '', path = '']) => ({ what, path })), configured];
-}
-
-async function exists(deadline: Deadline): Promise<boolean> {
-  const names = `SELECT datname FROM pg_database UNION SELECT rolname FROM pg_roles`;
-  return (await sql(names, deadline)).split('\n').some((name) => name === databaseName || name === account);
-}
-
 async function start({ unit }: OriginalServerState, deadline: Deadline): Promise<void> {
   await initialize(deadline);
   await startUnit(unit, deadline);
-}
-
-async function open(
-  { address, clients }: WantedDatabase,
-  { unit }: OriginalServerState,
-  deadline: Deadline,
-): Promise<void> {
-  // Monitors parse the server's reason for refusing a connection, so it must be in English.
-  await sql("ALTER SYSTEM SET lc_messages = 'C'", deadline);
-  await grantAccess([address, ...clients], mark, deadline);
-  await restartUnit(unit, deadline);
 }
 
 /** Adds pg_hba.conf rules for these addresses, and keeps the existing ones. */
@@ -145,26 +198,6 @@ async function admit({ address, clients }: WantedDatabase, deadline: Deadline): 
   const lines = await hbaRules([address, ...clients], mark, deadline);
   await editHbaRules(lines, lines, deadline);
   await sql('SELECT pg_reload_conf()', deadline);
-}
-
-async function addAddress(wanted: WantedDatabase, deadline: Deadline): Promise<void> {
-  await editListeners((now) => (listensOn(now, wanted.address) ? now : [...now, wanted.address]), deadline);
-  await admit(wanted, deadline);
-}
-
-async function dropAddress(address: string, deadline: Deadline): Promise<void> {
-  await editListeners((now) => now.filter((one) => one !== address), deadline);
-  await editHbaRules(await hbaRules([address], mark, deadline), [], deadline);
-  await sql('SELECT pg_reload_conf()', deadline);
-}
-
-async function missingListeners(virtual: VirtualAddresses, deadline: Deadline): Promise<string[]> {
-  return addedAddresses(await nextListeners(deadline), await wantedListeners(virtual, deadline), virtual);
-}
-
-async function listen(virtual: VirtualAddresses, deadline: Deadline): Promise<void> {
-  const wanted = await wantedListeners(virtual, deadline);
-  await editListeners(() => wanted, deadline);
 }
 
 async function wantedListeners(virtual: VirtualAddresses, deadline: Deadline): Promise<string[]> {
@@ -196,28 +229,6 @@ async function editListeners(edit: (now: string[]) => string[], deadline: Deadli
   const now = await nextListeners(deadline);
   const wanted = [...new Set(edit(now))].join(',');
   if (wanted !== now.join(',')) await sql(`ALTER SYSTEM SET listen_addresses = ${text(wanted)}`, deadline);
-}
-
-/**
- * Returns the addresses from which xCAT cannot log in, according to the server's own view of pg_hba.conf. The first matching rule applies,
- * and xCAT can authenticate only by password.
- */
-async function withoutAccess(addresses: readonly string[], deadline: Deadline): Promise<string[]> {
-  if (addresses.length === 0) return [];
-  const isAddress = (column: string) => `${column} ~ '^[0-9a-f.:]+$'`;
-  const inNetwork = `(client & netmask::inet) = (address::inet & netmask::inet)`;
-  const first = `SELECT auth_method FROM pg_hba_file_rules
-    WHERE type LIKE 'host%' AND type <> 'hostssl' AND error IS NULL
-      AND database && '{all,${databaseName}}' AND user_name && '{all,${account}}'
-      AND (address = 'all' OR CASE WHEN ${isAddress('address')} AND family(address::inet) = family(client) THEN ${inNetwork} ELSE false END)
-    ORDER BY line_number LIMIT 1`;
-  const clients = addresses.map((address) => `('${address}'::inet)`).join(', ');
-  const open = `('md5', 'scram-sha-256', 'password', 'trust')`;
-  const answer = await sql(
-    `SELECT host(client) FROM (VALUES ${clients}) AS them (client) WHERE COALESCE((${first}) NOT IN ${open}, true)`,
-    deadline,
-  );
-  return answer.split('\n').filter(Boolean);
 }
 
 async function grantAccess(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {
@@ -290,43 +301,11 @@ function initdb({ unit, data }: Server, options: RunOptions): Promise<CommandRes
   return asPostgres([program, '--auth=ident', '-D', data], options);
 }
 
-/** Creates the account and its database. The account must be the owner, because from PostgreSQL 15 on no other may create tables. */
-async function create({ password }: WantedDatabase, deadline: Deadline): Promise<void> {
-  await drop(deadline);
-  await sql(`CREATE ROLE ${account} LOGIN PASSWORD ${text(password)}`, deadline);
-  await sql(`CREATE DATABASE ${databaseName} OWNER ${account}`, deadline);
-}
-
 /** Drops the database and the account. Open sessions, such as those left by a killed run, would prevent that and are terminated first. */
 async function drop(deadline: Deadline): Promise<void> {
   await sql(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${databaseName}'`, deadline);
   await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
   await sql(`DROP ROLE IF EXISTS ${account}`, deadline);
-}
-
-async function withdraw(before: OriginalServerState, deadline: Deadline): Promise<void> {
-  await start(before, deadline);
-  await drop(deadline);
-  await close(before, [], deadline);
-}
-
-async function close(before: OriginalServerState, _hosts: readonly string[], deadline: Deadline): Promise<void> {
-  await start(before, deadline);
-  await listenAt(before.listens, deadline);
-  await editHbaRules([mark], [], deadline);
-  await restartUnit(before.unit, deadline);
-}
-
-async function localize(virtual: readonly string[], before: OriginalServerState, deadline: Deadline): Promise<void> {
-  await start(before, deadline);
-  const original = before.listens === undefined ? await listenersInFile(deadline) : wordsOf(before.listens);
-  const now = await nextListeners(deadline);
-  // A value that the administrator has extended since the set-up stays.
-  if (now.every((one) => ['localhost', ...virtual, ...original].includes(one)))
-    await listenAt(original.some((one) => virtual.includes(one)) ? undefined : before.listens, deadline);
-  // Red Hat's default for localhost is ident authentication, which fails because xCAT runs as root, not as xcatadm.
-  await grantAccess(['127.0.0.1', '::1'], localMark, deadline);
-  await restartUnit(before.unit, deadline);
 }
 
 /** Reverts the settings of `listen` and `open`. If `listens` is undefined, the value in postgresql.conf applies again. */

@@ -4,13 +4,13 @@ import { namesIn } from '../../host/files/local-file';
 import { withSecretFile } from '../../host/files/secret-file';
 import { errorLine } from '../../host/programs/error-line';
 import { identify } from '../../host/programs/processes';
-import { type CommandResult, run } from '../../host/programs/run';
+import { run } from '../../host/programs/run';
 import { runningUnits } from '../../host/programs/unit-processes';
 import { sharedStorage, storageLimitMs } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
-import { cfglocFile, type DatabaseConnection, parseConnection } from '../../xcat/cfgloc';
+import { cfglocFile, parseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
 import { sharedMistake } from '../config-mistakes';
 import type { DatabaseContext } from '../database';
@@ -35,20 +35,11 @@ export const postgresql: ServerKind = {
   // "fast" shutdown, and is what Red Hat's unit already uses.
   unitSettings: ['ExecStop=', 'KillMode=mixed', 'KillSignal=SIGINT'],
   listenSetting: 'listen_addresses in postgresql.conf',
-  bootUnits,
   runningUnits: () => runningUnits((unit) => unit.startsWith(template), template),
   find,
-  dataBelow,
-  version,
-  requireFittingVersion,
-  ownLog,
-  removeStaleFiles,
-  checkConfig,
   // A rule that has an error but still a type, such as hostssl without SSL, does not prevent a start. Version 16 can include files.
   mistakesQuery: `SELECT COALESCE(to_json(r)->>'file_name', current_setting('hba_file')) || ':' || line_number || ': ' || error
     FROM pg_hba_file_rules r WHERE type IS NULL`,
-  query,
-  adminQuery,
   // A session that waits during its login is not yet in pg_stat_activity. Only a superuser sees the state of other accounts' sessions.
   lockQuery: ({ user }) => `WITH RECURSIVE chain(pid) AS (
       SELECT unnest(pg_blocking_pids(pid)) FROM pg_locks
@@ -75,34 +66,113 @@ export const postgresql: ServerKind = {
       'db-access',
     ],
   ],
+
+  bootUnits(unit) {
+    // Debian's postgresql unit starts all clusters at boot, and an administrator may also have enabled this cluster's own unit. Other
+    // clusters' units are not ours.
+    if (hasClusters()) return unit === undefined ? [template] : [template, unit];
+    // The data of all PGDG versions is in the one directory that is shared.
+    return unit === undefined ? serverUnits() : [unit];
+  },
+
+  async dataBelow(directory, deadline) {
+    if (!hasClusters()) {
+      const cfgloc = await sharedStorage(directory, deadline).read(`${directory}${cfglocFile}`);
+      const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
+      return [{ unit, data: `${directory}${data}` }];
+    }
+    const top = `${directory}${serverPathsOf('postgresql').shared[0]}`;
+    const words = ['/usr/bin/find', top, '-mindepth', '3', '-maxdepth', '3', '-name', 'PG_VERSION'];
+    const found = await sharedStorage(directory, deadline).run(words);
+    return found.stdout.split('\n').flatMap((file) => {
+      const [, version, name] = /\/([\d.]+)\/([^/]+)\/PG_VERSION$/.exec(file) ?? [];
+      return version ? [{ unit: `${template}@${version}-${name}`, data: `${top}/${version}/${name}` }] : [];
+    });
+  },
+
+  async version(context, expected) {
+    const units = hasClusters() ? [] : serverUnits();
+    // With several installed, this node's own data does not say which one the shared data needs.
+    for (const unit of expected !== undefined && units.length > 1 ? units : []) {
+      if ((await installedVersion(unit, context)) === expected) return expected;
+    }
+    const { unit } = await find(databaseServers.postgresql.port, context.deadline, context.unit);
+    return installedVersion(unit, context);
+  },
+
+  /** PostgreSQL of one major version cannot work on the data of another. */
+  async requireFittingVersion({ unit, data }, context) {
+    const file = join(data, 'PG_VERSION');
+    const ofData = (await sharedStorage(data, context.deadline).read(file))?.trim();
+    if (ofData === undefined) {
+      throw new Failure(
+        'db-no-data',
+        `${data} is not a data directory of PostgreSQL (no PG_VERSION); is the right data attached?`,
+      );
+    }
+    const installed = await installedVersion(unit, context);
+    if (installed === undefined || installed === ofData) return;
+    // SUSE installs versions side by side; its unit starts the one that fits the data.
+    if (existsSync(`/usr/lib/postgresql${ofData}/bin/postgres`)) return;
+    throw new Failure(
+      'db-version',
+      `${data} is from PostgreSQL ${ofData}, this node has ${installed}; install the same version on both nodes`,
+    );
+  },
+
+  /** Returns the end of the newest file of the logging collector, which writes one for each day of the week. */
+  async ownLog({ data }, deadline) {
+    const storage = sharedStorage(data, deadline);
+    const onData = async (...words: string[]) => (await storage.run(words).catch(() => undefined))?.stdout ?? '';
+    const [newest] = (await onData('/bin/ls', '-t', join(data, 'log'))).split('\n');
+    return newest ? onData('/usr/bin/tail', '--lines=20', join(data, 'log', newest)) : '';
+  },
+
+  /**
+   * Removes a postmaster.pid left by a crash if its PID has been reused, which would make PostgreSQL refuse to start. This is safe because no
+   * server process uses the directory, and only this node has the data attached.
+   */
+  async removeStaleFiles({ data }, { deadline, log }) {
+    const path = join(data, 'postmaster.pid');
+    const pid = Number((await sharedStorage(data, deadline).read(path))?.split('\n')[0]);
+    if (!(pid > 0) || identify(pid) === undefined) return;
+    log.info(`${path} names process ${pid}, which is not PostgreSQL's (a crash left it): removing it`);
+    await sharedStorage(data, deadline).remove(path);
+  },
+
+  /** With -C first, the server also runs as root, and only reads its settings. */
+  async checkConfig({ unit, data }, deadline) {
+    const { program, configuration = data } = programOf(unit);
+    return (await run(program, ['-C', 'port', '-D', configuration], { deadline, timeoutMs: 5000 })).stderr;
+  },
+
+  /** Runs a read-only query over xCAT's connection, with a timeout. */
+  query(question, connection, context) {
+    const { deadline, statementTimeoutMs } = context;
+    const { host, port, user, database, password } = connection;
+    const words = ['-X', '-w', '-q', '-A', '-t', '-h', host, '-p', String(port), '-U', user, '-d', database];
+    const settings = `-c statement_timeout=${statementTimeoutMs} -c default_transaction_read_only=on`;
+    const secret = `*:*:*:*:${password.replace(/[\\:]/g, '\\$&')}\n`;
+    return withSecretFile(secret, (file) =>
+      run(queryProgram(), [...words, '-c', question], {
+        deadline,
+        timeoutMs: statementTimeoutMs + 1000,
+        env: { PGPASSFILE: file, PGOPTIONS: settings, PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)) },
+      }),
+    );
+  },
+
+  /** Uses setpriv, because runuser would write to the authentication log at every monitor. */
+  adminQuery(question, { port }, context) {
+    const psql = [queryProgram(), '-X', '-w', '-q', '-A', '-t', '-p', String(port), '-d', 'postgres', '-c', question];
+    const options = { deadline: context.deadline, timeoutMs: context.statementTimeoutMs + 1000 };
+    return run('setpriv', ['--reuid=postgres', '--regid=postgres', '--clear-groups', '--', ...psql], options);
+  },
 };
 
 /** Whether the distribution manages PostgreSQL as several "clusters", as Debian does. */
 export function hasClusters(): boolean {
   return serverPathsOf('postgresql').data === '';
-}
-
-function bootUnits(unit?: string): string[] {
-  // Debian's postgresql unit starts all clusters at boot, and an administrator may also have enabled this cluster's own unit. Other
-  // clusters' units are not ours.
-  if (hasClusters()) return unit === undefined ? [template] : [template, unit];
-  // The data of all PGDG versions is in the one directory that is shared.
-  return unit === undefined ? serverUnits() : [unit];
-}
-
-async function dataBelow(directory: string, deadline: Deadline): Promise<Server[]> {
-  if (!hasClusters()) {
-    const cfgloc = await sharedStorage(directory, deadline).read(`${directory}${cfglocFile}`);
-    const { unit, data } = await chooseServer(parseConnection(cfgloc ?? '').port, deadline, directory);
-    return [{ unit, data: `${directory}${data}` }];
-  }
-  const top = `${directory}${serverPathsOf('postgresql').shared[0]}`;
-  const words = ['/usr/bin/find', top, '-mindepth', '3', '-maxdepth', '3', '-name', 'PG_VERSION'];
-  const found = await sharedStorage(directory, deadline).run(words);
-  return found.stdout.split('\n').flatMap((file) => {
-    const [, version, name] = /\/([\d.]+)\/([^/]+)\/PG_VERSION$/.exec(file) ?? [];
-    return version ? [{ unit: `${template}@${version}-${name}`, data: `${top}/${version}/${name}` }] : [];
-  });
 }
 
 function find(port: number, deadline: Deadline, unit?: string): Promise<Server> {
@@ -134,44 +204,6 @@ async function findCluster(port: number, deadline: Deadline, unit?: string): Pro
   );
 }
 
-async function version(context: DatabaseContext, expected?: string): Promise<string | undefined> {
-  const units = hasClusters() ? [] : serverUnits();
-  // With several installed, this node's own data does not say which one the shared data needs.
-  for (const unit of expected !== undefined && units.length > 1 ? units : []) {
-    if ((await installedVersion(unit, context)) === expected) return expected;
-  }
-  const { unit } = await find(databaseServers.postgresql.port, context.deadline, context.unit);
-  return installedVersion(unit, context);
-}
-
-/** PostgreSQL of one major version cannot work on the data of another. */
-async function requireFittingVersion({ unit, data }: Server, context: DatabaseContext): Promise<void> {
-  const file = join(data, 'PG_VERSION');
-  const ofData = (await sharedStorage(data, context.deadline).read(file))?.trim();
-  if (ofData === undefined) {
-    throw new Failure(
-      'db-no-data',
-      `${data} is not a data directory of PostgreSQL (no PG_VERSION); is the right data attached?`,
-    );
-  }
-  const installed = await installedVersion(unit, context);
-  if (installed === undefined || installed === ofData) return;
-  // SUSE installs versions side by side; its unit starts the one that fits the data.
-  if (existsSync(`/usr/lib/postgresql${ofData}/bin/postgres`)) return;
-  throw new Failure(
-    'db-version',
-    `${data} is from PostgreSQL ${ofData}, this node has ${installed}; install the same version on both nodes`,
-  );
-}
-
-/** Returns the end of the newest file of the logging collector, which writes one for each day of the week. */
-async function ownLog({ data }: Server, deadline: Deadline): Promise<string> {
-  const storage = sharedStorage(data, deadline);
-  const onData = async (...words: string[]) => (await storage.run(words).catch(() => undefined))?.stdout ?? '';
-  const [newest] = (await onData('/bin/ls', '-t', join(data, 'log'))).split('\n');
-  return newest ? onData('/usr/bin/tail', '--lines=20', join(data, 'log', newest)) : '';
-}
-
 /**
  * The major version of the server behind a unit. Where it is not installed: "no server of version N", which fits no data and completes the
  * message. Undefined when the server does not say.
@@ -193,47 +225,6 @@ function programOf(unit: string): { program: string; version?: string | undefine
     version,
     configuration: `/etc/postgresql/${version}/${name}`,
   };
-}
-
-/** With -C first, the server also runs as root, and only reads its settings. */
-async function checkConfig({ unit, data }: Server, deadline: Deadline): Promise<string> {
-  const { program, configuration = data } = programOf(unit);
-  return (await run(program, ['-C', 'port', '-D', configuration], { deadline, timeoutMs: 5000 })).stderr;
-}
-
-/**
- * Removes a postmaster.pid left by a crash if its PID has been reused, which would make PostgreSQL refuse to start. This is safe because no
- * server process uses the directory, and only this node has the data attached.
- */
-async function removeStaleFiles({ data }: Server, { deadline, log }: DatabaseContext): Promise<void> {
-  const path = join(data, 'postmaster.pid');
-  const pid = Number((await sharedStorage(data, deadline).read(path))?.split('\n')[0]);
-  if (!(pid > 0) || identify(pid) === undefined) return;
-  log.info(`${path} names process ${pid}, which is not PostgreSQL's (a crash left it): removing it`);
-  await sharedStorage(data, deadline).remove(path);
-}
-
-/** Runs a read-only query over xCAT's connection, with a timeout. */
-function query(question: string, connection: DatabaseConnection, context: DatabaseContext): Promise<CommandResult> {
-  const { deadline, statementTimeoutMs } = context;
-  const { host, port, user, database, password } = connection;
-  const words = ['-X', '-w', '-q', '-A', '-t', '-h', host, '-p', String(port), '-U', user, '-d', database];
-  const settings = `-c statement_timeout=${statementTimeoutMs} -c default_transaction_read_only=on`;
-  const secret = `*:*:*:*:${password.replace(/[\\:]/g, '\\$&')}\n`;
-  return withSecretFile(secret, (file) =>
-    run(queryProgram(), [...words, '-c', question], {
-      deadline,
-      timeoutMs: statementTimeoutMs + 1000,
-      env: { PGPASSFILE: file, PGOPTIONS: settings, PGCONNECT_TIMEOUT: String(Math.ceil(statementTimeoutMs / 1000)) },
-    }),
-  );
-}
-
-/** Uses setpriv, because runuser would write to the authentication log at every monitor. */
-function adminQuery(question: string, { port }: DatabaseConnection, context: DatabaseContext): Promise<CommandResult> {
-  const psql = [queryProgram(), '-X', '-w', '-q', '-A', '-t', '-p', String(port), '-d', 'postgres', '-c', question];
-  const options = { deadline: context.deadline, timeoutMs: context.statementTimeoutMs + 1000 };
-  return run('setpriv', ['--reuid=postgres', '--regid=postgres', '--clear-groups', '--', ...psql], options);
 }
 
 /** Debian's psql is a Perl script that runs the newest version. It takes five times as long, and fails on a mistake in postgresql.conf. */

@@ -79,8 +79,13 @@ async function restoreOldDatabase(known: OldDatabase): Promise<void> {
   const { cfgloc, engine, server, from = 'sqlite' } = known;
   await putCfgloc(cfgloc?.includes('|') ? [cfgloc, ...password].join('|') : cfgloc);
   const deadline = Deadline.in(limitMs);
-  if (known.hosts) await provisionFor(engine)?.close(server, known.hosts, deadline);
-  if (known.created) await provisionFor(engine)?.withdraw(server, deadline);
+  const provision = provisionFor(engine);
+  if (known.hosts) await provision?.close(server, known.hosts, deadline);
+  if (known.created && provision) {
+    await provision.start(server, deadline);
+    await provision.drop(deadline);
+    await provision.close(server, [], deadline);
+  }
   if (!server.ran) await stopUnit(server.unit, deadline, limitMs / 10);
   await databaseFor(from).start(databaseContext());
 }
