@@ -1,8 +1,8 @@
+import { createHmac } from 'node:crypto';
 import { type Finding, mergeFindings, sampleOf, severities, shownItems } from '../findings/finding';
-import { joinedSteps, remedyText } from '../findings/remedy';
+import { remedyText } from '../findings/remedy';
 import {
   anyText,
-  anything,
   fields,
   flag,
   line,
@@ -18,9 +18,10 @@ import { stopExpectingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';
 import type { Deadline } from '../ocf/deadline';
-import { succeeds } from '../ocf/failure';
+import { attempt, succeeds } from '../ocf/failure';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
 import { deleteAttribute, nodeAttributes, noValue, readAttribute, setAttribute } from '../pacemaker/node-attributes';
+import { clusterKey } from './comparison/report';
 
 // What the nodes send each other for the readiness test. Every run of the timer reads some of it, so this file loads little.
 //
@@ -35,15 +36,11 @@ export interface ServicePort extends Port {
 
 export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
 
-const findingShape: Shape<Finding> = fields<Finding>({
+/** What is read of a reason whose author is unknown. */
+const reasonShape: Shape<Finding> = fields<Pick<Finding, 'id' | 'severity' | 'evidence'>>({
   id: optional(word),
-  sameAs: optional(word),
   severity: oneOf(severities),
   evidence: anyText,
-  summary: optional(anyText),
-  items: optional(listOf(anyText)),
-  remedy: anything as Shape<Finding['remedy']>,
-  parts: optional(listOf((part) => findingShape(part))),
 });
 
 const verdictShape = fields({
@@ -61,7 +58,9 @@ const verdictShape = fields({
   uncomparedSince: optional(number),
   /** The ids of the test demands that this verdict answers. */
   demands: listOf(line),
-  reasons: listOf(findingShape),
+  reasons: listOf(reasonShape),
+  /** Of the reasons. Releases up to 0.5.0 leave it out, and so does a cluster without a key. */
+  signature: optional(word),
   remarks: listOf(anyText),
   /** The ports that the firewall blocked when it could last be tested. */
   blocked: listOf(fields({ ...portFields, service: word })),
@@ -79,25 +78,47 @@ export function isIncomplete({ reasons, isCompared }: Pick<Verdict, 'reasons' | 
 
 export async function readVerdicts(deadline: Deadline): Promise<Map<string, Verdict>> {
   const verdicts = await readRecords(nodeAttributes.testVerdict, verdictShape, deadline);
-  return new Map([...verdicts].map(([node, one]) => [node, { ...one, reasons: one.reasons.map(received) }]));
+  return new Map([...verdicts].map(([node, one]) => [node, received(one)]));
 }
 
 /** @throws Failure as runOk. */
 export function publishVerdict(verdict: Verdict, deadline: Deadline): Promise<void> {
-  return publishRecord(nodeAttributes.testVerdict, { ...verdict, reasons: verdict.reasons.map(toSend) }, deadline);
+  const reasons = verdict.reasons.map(toSend);
+  return publishRecord(nodeAttributes.testVerdict, { ...verdict, reasons, signature: signatureOf(reasons) }, deadline);
+}
+
+/** Any member of haclient can write a verdict, and root pastes its commands. Only root can read the key. */
+function signatureOf(reasons: readonly Finding[]): string | undefined {
+  const key = reasons.length > 0 ? clusterKey() : undefined;
+  return key ? createHmac('sha256', key).update(JSON.stringify(reasons)).digest('hex') : undefined;
 }
 
 /** Every release can read a remedy that is one line; the steps travel in the parts. Long lists are cut, to fit into a node attribute. */
 function toSend(reason: Finding): Finding {
   const short = (one: Finding) => ({ ...one, ...(one.items && { items: sampleOf(one.items, shownItems - 1) }) });
-  const { items, summary, remedy = '', ...rest } = reason;
+  const { items, summary, count, remedy = '', ...rest } = reason;
   return { ...rest, remedy: remedyText(remedy), parts: mergeFindings(reason).parts?.map(short) ?? [] };
 }
 
-/** Releases up to 0.5.0 send no parts, and a remedy in pieces of sentences. */
-function received(reason: Finding): Finding {
-  const { parts, remedy = '' } = reason;
-  return { ...reason, remedy: parts ? (mergeFindings(...parts).remedy ?? '') : joinedSteps([remedy].flat()) };
+function received({ signature, ...verdict }: Verdict): Verdict {
+  const isSigned = signature !== undefined && signature === signatureOf(verdict.reasons);
+  const whole = (reason: Finding) => ({ ...reason, remedy: mergeFindings(reason).remedy ?? '' });
+  return {
+    ...verdict,
+    reasons: verdict.reasons.map(isSigned ? whole : unverified),
+    remarks: verdict.remarks.map(oneLine),
+  };
+}
+
+/** Keeps only prose, of which no part gets a line of its own. Releases up to 0.5.0 send a remedy in pieces of sentences. */
+function unverified({ id, severity, evidence, remedy = '' }: Finding): Finding {
+  const pieces = attempt(() => [remedy].flat().map((piece) => (typeof piece === 'string' ? piece : remedyText(piece))));
+  const advice = oneLine(pieces?.join('') ?? '');
+  return { ...(id && { id }), severity, evidence: oneLine(evidence), remedy: advice && `unverified advice: ${advice}` };
+}
+
+function oneLine(text: string): string {
+  return text.replace(/[\s\p{Cc}]+/gu, ' ').trim();
 }
 
 /** The last demand for a test from each node. */

@@ -3,9 +3,10 @@ import { findingText, listed, mergeFindings, warning } from '../../../lib/findin
 import { render } from '../../../lib/findings/render';
 
 /** Publishes and reads verdicts by way of JSON, as the node attribute does. */
-function exchange(t) {
+function exchange(t, key = Buffer.alloc(32, 1)) {
   const stored = new Map<string, { reasons: unknown[] }>();
   const { publishVerdict, readVerdicts } = t.mockRequire('../../../lib/readiness/messages', {
+    '../../../lib/readiness/comparison/report': { clusterKey: () => key },
     '../../../lib/pacemaker/attribute-records': {
       publishRecord: async (_attribute, record) => stored.set('mn2', JSON.parse(JSON.stringify(record))),
       readRecords: async (_attribute, shape) => new Map([...stored].filter(([, one]) => shape(one) === undefined)),
@@ -38,15 +39,27 @@ test('a long list is cut before it is published', async (t) => {
   t.strictSame(render((await read())[0]).slice(-3), ['- cn8', '- 9991 more', '  to do: start them']);
 });
 
-test("an earlier release's advice, stored as sentence fragments, is read as steps", async (t) => {
+test("an earlier release's remedy, in pieces of sentences, reads as it does there", async (t) => {
   const { stored, read } = exchange(t);
-  const remedy = ['open ', 'them', ': ', { command: 'open a' }, '; ', { command: 'open b' }, '; ', 'or wait'];
+  const remedy = ['open ', 'them (', { command: 'open a' }, '), ', 'or wait'];
   stored.set('mn2', { ...verdict, reasons: [{ severity: 'warning', evidence: 'blocked', remedy }] });
-  t.strictSame(render((await read())[0]), [
-    'blocked',
-    '  to do: open them:',
-    '           open a',
-    '           open b',
-    '         or wait',
-  ]);
+  t.strictSame(render((await read())[0]), ['blocked', '  to do: unverified advice: open them (open a), or wait']);
+});
+
+test('a verdict that root has not written has no command to paste, and cannot make the reader fail', async (t) => {
+  for (const key of [Buffer.alloc(32, 1), null]) {
+    const { stored, publishVerdict, read } = exchange(t, key);
+    await publishVerdict({ ...verdict, reasons: [warning('off', { command: 'start' })] });
+    const genuine = stored.get('mn2');
+    const forged = warning('off', { command: 'harm' });
+    for (const reason of [
+      forged,
+      { ...forged, parts: [forged] },
+      warning('off\n    harm', 'run\n    harm'),
+      ...[null, 7, { nothing: 1 }, [{ setLevels: 1 }]].map((remedy) => ({ ...forged, remedy })),
+    ]) {
+      stored.set('mn2', { ...genuine, reasons: [reason] });
+      t.notMatch(render((await read())[0]).join('\n'), /^ *harm/m, JSON.stringify(reason));
+    }
+  }
 });
