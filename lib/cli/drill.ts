@@ -1,6 +1,7 @@
 import { Drill, type DrillReport, stepTitles } from '../failover/drill/drill';
 import type { DrillPlan } from '../failover/drill/plan';
-import type { Message } from '../findings/finding';
+import { findingText, type Message, observed } from '../findings/finding';
+import { remedyLines } from '../findings/render';
 import type { Options } from '../options';
 import { pathsDetachedBy } from './callers';
 import { exit } from './command';
@@ -22,7 +23,8 @@ export function performDrill(
     async run(show, stop) {
       const report = await new Drill(plan, { show, stop }, waitForRequests).run();
       driver.conclude(`\n${describeDrill(report)}`);
-      if (json) driver.printLast(jsonText(report));
+      const steps = report.steps.map((step) => ({ ...step, detail: findingText(step.detail) }));
+      if (json) driver.printLast(jsonText({ ...report, steps }));
       if (report.result !== 'passed') process.exitCode = exit.failed;
     },
     planAsJson: () => jsonText(planAsJson(plan)),
@@ -46,7 +48,8 @@ export function describeDrill({ result, from, to, activeNode, steps, services, u
   const mark = (outcome: string): string => (outcome === 'failed' ? 'FAILED' : outcome).padEnd(8);
   const asked: Readonly<Record<string, string>> = { prove: to, 'prove-back': from };
   const lines = steps.flatMap((step) => [
-    `${mark(step.result)}${step.title} (${step.seconds.toFixed(1)} s)${step.detail && `: ${step.detail}`}`,
+    `${mark(step.result)}${step.title} (${step.seconds.toFixed(1)} s)${step.detail && `: ${observed(step.detail).evidence}`}`,
+    ...remedyLines(observed(step.detail).remedy ?? '', { label: '        to do: ' }),
     ...proofs
       .filter(({ node }) => node === asked[step.id])
       .map((proof) => `        ${mark(proof.result)}${proof.service.padEnd(12)} ${proof.detail}`),

@@ -28,6 +28,8 @@ function recoveryAdvice(error: unknown): readonly Message[] {
   }
   if (!(error instanceof SetupFailure)) return [];
   const advice = remedy`fix the cause, then undo the rest with ${undoRun}`;
-  if (error.leftovers.length > 0) return [mergeFindings(...error.leftovers.map((one) => problem(one, advice)))];
-  return ['the run has been rolled back; fix the cause and run the same command again'];
+  if (error.leftovers.length === 0)
+    return ['the run has been rolled back; fix the cause and run the same command again'];
+  const leftovers = error.leftovers.map(observed);
+  return [mergeFindings(...leftovers.map((one) => problem(one, [one.remedy ?? '', advice])))];
 }

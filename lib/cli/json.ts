@@ -158,7 +158,7 @@ function planLineAsJson({ id, title, finding }: PlanLine) {
 }
 
 function leftoversOf(error: unknown): readonly string[] {
-  return error instanceof SetupFailure ? error.leftovers : [];
+  return error instanceof SetupFailure ? error.leftovers.map(findingText) : [];
 }
 
 export function jsonText(document: object): string {

@@ -81,9 +81,7 @@ export function setupCommand(): Command {
   const placed = addConfigFile(program);
   // Adds the configuration file's name and line to each refusal of an option that was set there.
   const withLocations = (error: unknown) => {
-    throw error instanceof Refusal
-      ? new Refusal(error.problems.map((one) => (typeof one === 'string' ? placed(one) : reworded(one, placed))))
-      : error;
+    throw error instanceof Refusal ? new Refusal(error.problems.map((one) => reworded(one, placed))) : error;
   };
   return program.action(() => {
     const given = givenTexts(program);

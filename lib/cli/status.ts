@@ -168,13 +168,14 @@ const differing: Readonly<Record<string, string>> = {
 
 /** Gives the first reason that is no difference between the hosts, or else counts those. Earlier releases send no parts to count. */
 function reasonsText(reasons: readonly Finding[]): string {
-  const kindOf = ({ id = '', severity, parts }: Finding) => (parts && severity === 'warning' && differing[id]) || '';
+  const warningsIn = (reason: Finding) => partsOf(reason).filter(({ severity }) => severity === 'warning');
+  const kindOf = (one: Finding) =>
+    (one.severity === 'warning' && warningsIn(one).every(({ count }) => count) && differing[one.id ?? '']) || '';
   const first = reasons.find((one) => !kindOf(one));
   if (first)
     return `${shortened(first.summary ?? first.evidence, 150)}${reasons.length > 1 ? `, and ${reasons.length - 1} more` : ''}`;
   const counts = [...groupedBy(reasons, kindOf)].map(([kind, alike]) => {
-    const listed = alike.flatMap(partsOf).filter(({ severity }) => severity === 'warning');
-    const count = listed.reduce((sum, { summary = '1' }) => sum + Number.parseInt(summary, 10), 0);
+    const count = alike.flatMap(warningsIn).reduce((sum, part) => sum + (part.count ?? 0), 0);
     return `${count} ${kind}${count === 1 ? '' : 's'}`;
   });
   return `${counts.join(' and ')} ${/^1 \w+$/.test(counts.join()) ? 'differs' : 'differ'}`;

@@ -5,7 +5,7 @@ import { failureOf, problem } from '../findings/finding';
 import { remedy, showFailures } from '../findings/remedy';
 import { forget, recall, remember } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
-import { Failure, messageOf } from '../ocf/failure';
+import { type Failure, messageOf } from '../ocf/failure';
 import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../pacemaker/access';
 import type { Cib } from '../pacemaker/cib';
 
@@ -136,7 +136,7 @@ export async function clearMove(own: OwnConstraint): Promise<void> {
     if (left) throw new Error(`${left.id} is still there`);
     forget(note);
   } catch (error) {
-    const advice = `${groupId} cannot fail over until you run "${clearCommand(own).join(' ')}"`;
-    throw new Failure('constraint-stays', `the move constraint was not cleared (${messageOf(error)}): ${advice}`);
+    const advice = [`${groupId} cannot fail over until you run`, { command: clearCommand(own).join(' ') }];
+    throw failureOf('constraint-stays', problem(`the move constraint was not cleared (${messageOf(error)})`, advice));
   }
 }

@@ -77,7 +77,7 @@ export interface ProvidedStorage {
   /** How the directory will differ from its present state once a new file system is mounted there. */
   readonly expected: Partial<StorageFacts>;
   /** The problem to report if the directory holds no data set. */
-  readonly emptyProblem: string | undefined;
+  readonly emptyProblem: Message | undefined;
   /** @throws Refusal. */
   preliminaryStep(log: Log): Promise<Preliminary>;
 }

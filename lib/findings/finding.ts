@@ -16,6 +16,8 @@ export interface Observation {
   /** What is printed in its place, above the items or the parts. */
   readonly summary?: string;
   readonly items?: readonly string[];
+  /** The number of statements, of which a verdict carries only the first. */
+  readonly count?: number;
 }
 
 /** The result of a rule. The set-up and failover refuse because of it; `check` and `status` print it. */
@@ -61,7 +63,7 @@ export function listed(summary: string, items: readonly string[], joint = ': '):
 
 /** A list of statements. Their number and `what`, such as "files differ", are printed above them. */
 export function counted(what: string, items: readonly string[]): Observation {
-  return { ...listed(`${items.length} ${what}`, items), evidence: sampleText(items) };
+  return { ...listed(`${items.length} ${what}`, items), evidence: sampleText(items), count: items.length };
 }
 
 export function isProblem(finding: Finding | undefined): finding is Finding {
@@ -104,11 +106,20 @@ export function headed(heading: string, finding: Finding): Finding {
 }
 
 /** Changes the evidence, and what is printed first in its place. */
-export function reworded<T extends Exclude<Message, string>>(given: T | string, change: (text: string) => string): T {
-  const finding = observed(given) as T;
+export function reworded<T extends Message>(message: T, change: (text: string) => string): T {
+  if (typeof message === 'string') return change(message) as T;
+  const finding = observed(message);
   const { evidence, summary, parts: [first, ...rest] = [] } = finding;
   const printed = summary ? { summary: change(summary) } : first && { parts: [reworded(first, change), ...rest] };
-  return { ...finding, evidence: change(evidence), ...printed };
+  return { ...finding, evidence: change(evidence), ...printed } as T;
+}
+
+/** Adds steps to the remedy of a message. */
+export function followedBy(message: Message, next: Remedy): Message {
+  if (typeof message === 'string' && typeof next === 'string') return [message, next].filter(Boolean).join('; ');
+  const extended = <One extends Partial<Finding>>(one: One) => ({ ...one, remedy: [one.remedy ?? '', next] });
+  const finding = observed(message);
+  return { ...extended(finding), ...(finding.parts && { parts: finding.parts.map(extended) }) };
 }
 
 /** A Failure that a command prints as a finding, by way of messageFor. */

@@ -75,15 +75,13 @@ const commands = {
   enableSbd: (_: true) => ['cluster init sbd', 'stonith sbd enable'],
 } satisfies Record<string, (given: never) => [crm: string, pcs: string | readonly string[]]>;
 
-/** Builds the steps from a template, which each command divides: remedy`fix the cause, then ${{ cleanup: id }}; or wait`. */
+/**
+ * Builds the steps from a template, which each command divides: remedy`fix the cause, then ${{ cleanup: id }}; or wait`. The comma or
+ * semicolon that follows a command is dropped.
+ */
 export function remedy(texts: TemplateStringsArray, ...parts: readonly Remedy[]): Remedy {
-  return joinedSteps(texts.flatMap((text, at) => [text, parts[at] ?? '']));
-}
-
-/** Joins pieces of sentences. The comma or semicolon that follows a command is dropped. */
-export function joinedSteps(pieces: readonly Remedy[]): Step[] {
   const steps: Step[] = [];
-  for (const [first = '', ...rest] of pieces.map(flatSteps)) {
+  for (const [first = '', ...rest] of texts.flatMap((text, at) => [text, parts[at] ?? '']).map(flatSteps)) {
     const goesOn = typeof first === 'string' && typeof steps.at(-1) === 'string';
     steps.push(goesOn ? `${steps.pop()}${first}` : first, ...rest);
   }
@@ -127,9 +125,9 @@ export const showFailures: Command = { command: 'crm_mon -1rf' };
 export const isActiveTest = 'xcatha-failover --is-active';
 
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
-export function savingFirst(paths: string, command: string): Command {
+export function savingFirst(paths: string, command: string, test = isActiveTest): Command {
   const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;
-  return guarded(isActiveTest, `${save} && ${command}`, 'this is for the active node');
+  return guarded(test, `${save} && ${command}`, 'this is for the active node');
 }
 
 /** For a command that treats `node` as gone. It also refuses if the cluster does not answer. */

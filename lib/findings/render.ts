@@ -1,3 +1,4 @@
+import { maskKeys } from '../ocf/secrets';
 import { type Message, partsOf, sampleOf } from './finding';
 import { type ClusterShell, commandsOf, type Remedy, stepsOf } from './remedy';
 
@@ -48,11 +49,14 @@ export function remedyLines(remedy: Remedy, { label = '', width, shell }: Layout
   });
 }
 
-/** Prose after a label. A long path stays whole, an option stays with the word before it, and an indented line stays as it is. */
+/**
+ * Prose after a label. A long path stays whole, an option or our subcommand stays with the word before it, and an indented line stays as
+ * it is. Keys are masked first, because some are recognised by what precedes them in their line.
+ */
 export function wrap(text: string, label = '', width = plainWidth): string[] {
   const room = Math.max(width - label.length, 20);
-  const longest = new RegExp(`\\S.{0,${room - 1}}(?= [^-]|$)|\\S+(?: -\\S*)*`, 'gs');
-  return text
+  const longest = new RegExp(`\\S.{0,${room - 1}}(?:(?<!xcatha-setup)(?= [^-])|$)|\\S+(?: -\\S*)*`, 'gs');
+  return maskKeys(text)
     .split('\n')
     .flatMap((line) => (line.startsWith(' ') ? line : (line.match(longest) ?? [])))
     .map((line, at) => `${at === 0 ? label : ' '.repeat(label.length)}${line}`.trimEnd());

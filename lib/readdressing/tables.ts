@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { warning } from '../findings/finding';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
@@ -132,6 +133,6 @@ async function updateConsoles({ attempts }: AttributesMemo, { warn }: Pick<StepI
   if (!affectsConserver(attempts.flatMap(({ changes }) => changes))) return;
   await sleep(cacheMs);
   await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>
-    warn(`${messageOf(error)}; fix that and run makeconservercf`),
+    warn(warning(messageOf(error), ['fix that and run', { command: 'makeconservercf' }])),
   );
 }

@@ -183,5 +183,5 @@ function tableInterfaceFindings(facts: ReadinessFacts): Finding[] {
   const anyway = interfaceDifferences(interfaces, [active, { node, addresses }], hostname, ip).map(({ text }) => text);
   return interfaceDifferences(interfaces, [active, own], hostname, ip)
     .filter(({ text }) => text.includes(`on ${node}`) && !anyway.includes(text))
-    .map(({ text, advice }) => problem(text, `bring it up with its address, or name another one: ${advice}`));
+    .map(({ text, advice }) => problem(text, remedy`bring it up with its address, or name another one: ${advice}`));
 }

@@ -1,4 +1,4 @@
-import { type Finding, findingText, isProblem, type Message } from '../findings/finding';
+import { type Finding, findingText, isProblem, type Message, messageFor } from '../findings/finding';
 
 /** The set-up cannot begin: nothing was changed. Each problem says what is wrong and what to do. */
 export class Refusal extends Error {
@@ -14,16 +14,21 @@ export function refuseProblems(...findings: readonly (Finding | undefined | fals
   if (problems.length > 0) throw new Refusal(problems);
 }
 
+/** The refusal for an error that was thrown before anything was changed. */
+export function refusalFor(error: unknown): Refusal {
+  return error instanceof Refusal ? error : new Refusal([messageFor(error)]);
+}
+
 /** The only problem is that xCAT is not installed on this node. */
 export class XcatMissing extends Refusal {}
 
 /** A step failed, and the run was rolled back except for the leftovers. */
 export class SetupFailure extends Error {
   constructor(
-    message: string,
-    readonly leftovers: readonly string[],
+    readonly finding: Message,
+    readonly leftovers: readonly Message[],
   ) {
-    super(message);
+    super(findingText(finding));
     this.name = 'SetupFailure';
   }
 }

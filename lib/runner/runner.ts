@@ -1,8 +1,8 @@
-import { errorOf, type Message, reworded } from '../findings/finding';
+import { errorOf, followedBy, type Message, messageFor, observed, reworded } from '../findings/finding';
 import { waitingFor } from '../host/waiting';
 import type { Journal } from '../journal/journal';
 import { messageOf } from '../ocf/failure';
-import { Interrupted, Refusal, SetupFailure } from './refusal';
+import { Interrupted, Refusal, refusalFor, SetupFailure } from './refusal';
 import type { Reporter } from './reporter';
 import {
   detailOf,
@@ -41,7 +41,7 @@ export async function runStage<T>(reporter: Reporter, stage: Stage, work: () => 
     return result;
   } catch (error) {
     if (stage.stop?.aborted) reporter.end('stopped', '');
-    else reporter.end('failed', stage.showsError ? messageOf(error) : '');
+    else reporter.end('failed', stage.showsError ? observed(messageFor(error)).evidence : '');
     throw error;
   }
 }
@@ -57,7 +57,7 @@ export async function checkPlan<
     for (const step of applying)
       checked.push({ step, finding: await waitingFor(`the plan of step ${step.id}`, () => step.check(context)) });
   } catch (error) {
-    throw new Refusal([messageOf(error)]);
+    throw refusalFor(error);
   }
   const problems = checked.flatMap(({ finding }) => (finding.state === 'impossible' ? finding.problems : []));
   if (problems.length > 0) throw new Refusal(problems);
@@ -120,11 +120,15 @@ export async function performSteps<
   if (await isDataUsed(journal)) await journal.noteDataUsed();
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
-    const failure = `failed at ${step.title(context)}: ${messageOf(error)}`;
-    if (!mayUndo) return new Error(`${failure}; fix that and run the same command again`);
+    const failure = reworded(messageFor(error), (text) => `failed at ${step.title(context)}: ${text}`);
+    if (!mayUndo) return errorOf(followedBy(failure, 'fix that and run the same command again'));
     await hold.pause();
     const obstacle = await rollbackProblem(journal);
-    if (obstacle !== undefined) return errorOf(reworded(obstacle, (text) => `${failure}; not rolled back: ${text}`));
+    if (obstacle !== undefined) {
+      const { evidence, remedy = '' } = observed(obstacle);
+      const both = reworded(failure, (text) => `${text}; not rolled back: ${evidence}`);
+      return errorOf(followedBy(both, remedy));
+    }
     // An interrupted step without an undo of its own is resumed by the next run.
     const undone = stop.aborted ? [step].filter(({ undo }) => undo) : steps;
     const leftovers = await undoSteps(undone, journal, reporter);
@@ -156,8 +160,8 @@ export async function performRemoval(
   const perform = (step: RemovalStep, running: StepIo) => step.run({ ...running, context });
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step || stop.aborted) return new Error('interrupted: run the command again to continue');
-    const advice = 'fix the cause and run the command again to continue from this step';
-    return new Error(`failed at: ${step.title(context)}: ${messageOf(error)}; ${advice}`);
+    const failure = reworded(messageFor(error), (text) => `failed at: ${step.title(context)}: ${text}`);
+    return errorOf(followedBy(failure, 'fix the cause and run the command again to continue from this step'));
   });
 }
 
@@ -209,8 +213,8 @@ export async function undoSteps(
   steps: readonly Pick<Step, 'id' | 'name' | 'undo'>[],
   journal: Journal,
   reporter: Reporter,
-): Promise<string[]> {
-  const leftovers: string[] = [];
+): Promise<Message[]> {
+  const leftovers: Message[] = [];
   for (const step of [...steps].reverse()) {
     const entry = journal.entry(step.id);
     if (!entry) continue;
@@ -220,7 +224,7 @@ export async function undoSteps(
       if (memo !== undefined) await step.undo?.({ ...outputOf(reporter), memo });
       await journal.drop(step.id);
     } catch (error) {
-      leftovers.push(`not rolled back: ${step.name}: ${messageOf(error)}`);
+      leftovers.push(reworded(messageFor(error), (text) => `not rolled back: ${step.name}: ${text}`));
     }
   }
   return leftovers;

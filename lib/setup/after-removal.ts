@@ -14,10 +14,12 @@ export async function leftToAdministrator(context: RemovalContext): Promise<Find
   const advice = `delete them${takesData ? ', or take xcatha-failover --is-active out of those that you still need' : ''}`;
   const ofJobs = jobs.length > 0 ? [warning(listed('jobs that work only on a pair', jobs), advice)] : [];
   if (!takesData) return ofJobs;
-  const [server] = await certificateFacts(manifest && directory, Deadline.in(30_000)).catch(() => []);
+  const certificates = await certificateFacts(manifest && directory, Deadline.in(30_000)).catch(() => []);
+  const server = certificates.find(({ file }) => file.endsWith('/server-cert.pem'));
   // xcatd presents that certificate to service nodes, which must go on trusting it.
   const trustAdvice = (node: string) => {
-    if (node === server?.names[0]) return "keep that rule, because xcatd's certificate has this name";
+    if (!server) return "keep that rule if xcatd's certificate has this name: the certificate could not be read";
+    if (node === server.names[0]) return "keep that rule, because xcatd's certificate has this name";
     return ['delete the rule afterwards', { command: `chtab -d ${shellWord(`name=${node},rule=trusted`)} policy` }];
   };
   const dump = ["back up this host's files yourself, and xCAT's tables with this job", { command: dumpJob }];

@@ -9,7 +9,7 @@ import { examineExtraVips } from '../features/extra-vips/preflight';
 import type { ProvidedStorage } from '../features/feature';
 import { storageFeature } from '../features/features';
 import { resolveExtras } from '../features/shares/preflight';
-import { type Finding, isProblem, type Message, messageFor } from '../findings/finding';
+import { type Finding, isProblem, type Message } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
 import type { HeldAddress } from '../host/network/addresses';
 import { addressPlacement } from '../host/network/claim';
@@ -62,7 +62,6 @@ import { startupFinding } from '../inspection/rules/takeover-obstacles';
 import { bootAddressFinding } from '../inspection/rules/vip';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
-
 import type { Log } from '../ocf/log';
 import { directoryLocationProblem, type ResolvedOptions, type SetupOptions } from '../options';
 import { findResource } from '../pacemaker/cib';
@@ -70,7 +69,7 @@ import { arbiterId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { firewallWarnings } from '../readiness/firewall';
 import { isNewHost } from '../runner/membership';
 import { OwnerLease } from '../runner/owner-lease';
-import { Refusal, refuseProblems, XcatMissing } from '../runner/refusal';
+import { Refusal, refusalFor, refuseProblems, XcatMissing } from '../runner/refusal';
 import { relayedView } from '../runner/relay/active-node';
 import type { RelayedView } from '../runner/relay/protocol';
 import type { Preliminary, SetupContext } from '../runner/step';
@@ -103,7 +102,7 @@ class Problems {
     try {
       return await check();
     } catch (error) {
-      this.add(...(error instanceof Refusal ? error.problems : [messageFor(error)]));
+      this.add(...refusalFor(error).problems);
       return undefined;
     }
   }

@@ -25,7 +25,7 @@ import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import { type Cib, primitives, valuesOf } from '../pacemaker/cib';
 import { OwnerLease } from '../runner/owner-lease';
-import { Refusal } from '../runner/refusal';
+import { Refusal, refusalFor } from '../runner/refusal';
 import type { RemovalContext } from '../runner/step';
 import { sharedServiceDirectories } from '../services/data/directories';
 import { existsOnStorage } from '../transfer/copy';
@@ -43,7 +43,7 @@ export function prepareRemoval(log: Log, withoutStorage = false): Promise<Remova
   return contextOf(log, withoutStorage).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     const isOfStorage = /^(storage-|bad-manifest$)/.test(error.id);
-    throw new Refusal([isOfStorage ? problem(error.message, lostStorageAdvice) : error.message]);
+    throw isOfStorage ? new Refusal([problem(error.message, lostStorageAdvice)]) : refusalFor(error);
   });
 }
 

@@ -22,7 +22,7 @@ export function notInstalledReason(): string | undefined {
 export function xcatInstallationProblems(sharedDirectory: string): Finding[] {
   const missing = notInstalledReason();
   if (missing !== undefined) {
-    const advice = remedy`install it first: ${{ command: `${installCommand().join(' ')}` }}; or let the set-up do it, with --xcat-install auto`;
+    const advice = remedy`install it first: ${{ command: installCommand().join(' ') }}; or let the set-up do it, with --xcat-install auto`;
     return [problem(missing, advice)];
   }
   const isAttached = notAttached(attachmentsOf(sharedDirectory, [configurationDirectory])).length === 0;

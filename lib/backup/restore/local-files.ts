@@ -1,13 +1,13 @@
 import { rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
-import { type Message, warning } from '../../findings/finding';
+import { type Message, sampleText, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { killExtraction, unpack, withScratchDirectory } from '../../host/files/archive';
 import { namesIn } from '../../host/files/local-file';
 import { freeName, isThere } from '../../host/files/paths';
-import { firstFew } from '../../host/lists';
 import { runOk } from '../../host/programs/run';
+import { shellWord } from '../../host/programs/shell-word';
 import { bytesText, freeSpace } from '../../host/storage/directory';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -23,7 +23,7 @@ const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
 const lookMs = 60_000;
 
-const shortList = (paths: readonly string[]) => firstFew(paths, 50);
+const shortList = (paths: readonly string[]) => sampleText(paths, 50);
 
 interface LocalMemo {
   /** Where the files that were replaced are kept. */
@@ -135,7 +135,7 @@ async function disownUnknownUsers(top: string, context: SetupContext, warn: Step
   );
   for (const [user, home] of homes.filter(([name, place]) => !known.has(name) && isThere(top + place))) {
     await runOk('chown', ['--recursive', '--no-dereference', 'root:root', top + home]);
-    const advice = remedy`create the account, then run ${{ command: `chown -R ${user}: ${home}` }}`;
+    const advice = remedy`create the account, then run ${{ command: `chown -R ${shellWord(`${user}:`)} ${shellWord(home)}` }}`;
     warn(warning(`${context.node} has no account ${user}, so root owns ${home}/.xcat`, advice));
   }
 }

@@ -12,10 +12,9 @@ import type { Versions } from '../../inspection/facts/versions';
 import { siteQuestions } from '../../inspection/questions';
 import { Journal } from '../../journal/journal';
 import { Deadline, waitUntil } from '../../ocf/deadline';
-import { messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import type { OptionTexts, SetupOptions } from '../../options';
-import { Refusal } from '../../runner/refusal';
+import { Refusal, refusalFor } from '../../runner/refusal';
 import { sharedServiceDirectories } from '../../services/data/directories';
 import { type CompletedOptions, completeOptions, type KnownOptions } from '../../setup/known-options';
 import { optionKey, readOptions, rowsWith } from '../../setup/read-options';
@@ -50,7 +49,7 @@ export async function restoreOptions(
     const restore = journal?.unfinished ? await resume(source, options, journal) : await examine(source, options);
     return { ...options, restore };
   } catch (error) {
-    throw error instanceof Refusal ? error : new Refusal([messageOf(error)]);
+    throw refusalFor(error);
   }
 }
 

@@ -1,7 +1,7 @@
 import { unitPrefix } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { clusterSituation, isStarted, type Situation } from '../../cluster/state/situation';
-import { errorOf, type Finding, listText, mergeFindings } from '../../findings/finding';
+import { errorOf, type Finding, listText, type Message, mergeFindings, messageFor } from '../../findings/finding';
 import { queryCluster } from '../../inspection/facts/cluster';
 import { forecastMove } from '../../inspection/facts/forecast';
 import { siteSettings } from '../../inspection/facts/own-xcat';
@@ -29,7 +29,8 @@ interface Step {
   readonly id: StepId;
   readonly title: string;
   readonly result: 'passed' | 'failed' | 'stopped';
-  readonly detail: string;
+  /** Why it has not passed. */
+  readonly detail: Message;
   readonly seconds: number;
 }
 
@@ -122,7 +123,7 @@ export class Drill {
     const stage = { number: stepIds.indexOf(id) + 1, total: stepIds.length, title, stop };
     const { result, detail } = await runStage(show, stage, act).then(
       () => ({ result: 'passed', detail: '' }) as const,
-      (error: unknown) => ({ result: stop.aborted ? 'stopped' : 'failed', detail: messageOf(error) }) as const,
+      (error: unknown) => ({ result: stop.aborted ? 'stopped' : 'failed', detail: messageFor(error) }) as const,
     );
     this.steps.push({ id, title, result, detail, seconds: Math.round((performance.now() - began) / 100) / 10 });
     return result === 'passed';

@@ -1,3 +1,4 @@
+import { problem } from '../../findings/finding';
 import type { ProvidedStorage, StorageFeature, StorageSurvey } from '../feature';
 import { type DrbdContext, type DrbdSetup, examineHandlers, isMounted, nodesOf, resolveDrbd } from './preflight';
 import { drbdClone } from './resources';
@@ -34,7 +35,10 @@ export function providedStorage(setup: DrbdSetup, survey: StorageSurvey): Provid
     // The second node must find the first node's data set on the replicated file system.
     emptyProblem:
       part === 'second'
-        ? `${options.directory} holds no data set: run xcatha-setup remove on ${record.first}, then begin again`
+        ? problem(`${options.directory} holds no data set`, [
+            { command: 'xcatha-setup remove', host: record.first },
+            'then begin again',
+          ])
         : undefined,
     preliminaryStep: (log) => preliminaryDrbdStep(setup, survey, log),
   };

@@ -28,7 +28,7 @@ export const extraVipsFeature: Feature = {
       .map((ip) =>
         warning(
           `the backup names ${ip}, which the pair no longer has`,
-          remedy`afterwards run ${{ command: `${retireCommand({ extraVips: [ip] })}` }}`,
+          remedy`afterwards run ${{ command: retireCommand({ extraVips: [ip] }) }}`,
         ),
       ),
 };

@@ -3,7 +3,8 @@ import { isAddressId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { provisionFor } from '../../database/provisions';
-import { listed, type Message } from '../../findings/finding';
+import { errorOf, listed, type Message, problem } from '../../findings/finding';
+import { showFailures } from '../../findings/remedy';
 import { heldAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
 import { readVirtualAddress } from '../../host/network/virtual-address';
@@ -177,7 +178,7 @@ export const services: Step<ServicesMemo, Retirement> = {
     await setStopped(ids, true);
     const deadline = Deadline.in(limitMs);
     const left = (await heldAddresses(deadline)).find(({ ip }) => addresses.some((one) => one.ip === ip));
-    if (left) throw new Error(`${left.ip} is still on ${left.nic}: see crm_mon -1rf`);
+    if (left) throw errorOf(problem(`${left.ip} is still on ${left.nic}`, showFailures));
     // What only xcatha's own lines name needs no restart of named.
     if (namedConfiguration(site)) await correctDnsConfiguration(site, deadline);
     await readdressRunning(site, exchange, warn);

@@ -70,9 +70,7 @@ async function answers(ip: string, nic: string | undefined, deadline: Deadline):
   return holder !== undefined;
 }
 
-// Finds the addresses that stand for the management node. Name servers, time servers and gateways prove nothing: they are often other hosts.
-
-/** The columns that name the management node or a service node. */
+/** The columns that name the management node or a service node. Name servers, time servers and gateways are often other hosts. */
 const columns = { noderes: ['xcatmaster', 'tftpserver'], networks: ['tftpserver', 'dhcpserver'] };
 
 /** The same in boot files and in the configuration of DHCP. Each match is the address. */

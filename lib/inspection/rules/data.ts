@@ -295,8 +295,7 @@ function contentFinding(facts: Facts, manifest: Manifest): Finding {
   }
   const missing = attachments.filter(({ path }) => !manifest.paths.includes(path)).map(({ path }) => path);
   if (missing.length === 0) return ok(manifest.paths.join(', '));
-  return problem(
-    `not in the set: ${missing.join(', ')}`,
-    `run xcatha-setup on the active node again, with --share ${missing.join(' --share ')}; or correct the parameter links or shares`,
-  );
+  const command = `xcatha-setup ${missing.map((path) => `--share ${shellWord(path)}`).join(' ')}`;
+  const advice = remedy`on the active node, run ${{ command }}; or correct the parameter links or shares`;
+  return problem(`not in the set: ${missing.join(', ')}`, advice);
 }

@@ -144,7 +144,12 @@ export function namedVariantFinding(units: readonly string[]): Finding | undefin
   if (units.length === 0) return undefined;
   return problem(
     `${listText(units)} is not supported: xCAT and the cluster run BIND as named.service, which needs the same port`,
-    remedy`${{ command: `systemctl disable --now ${units.join(' ')}` }}; if site.bindconf, binddir or bindzones point into the chroot, remove them; then, on the active node, save the zones in /root and make them anew, without the records added by hand: ${savingFirst('/var/named', 'makedns -n')}`,
+    [
+      { command: `systemctl disable --now ${units.join(' ')}` },
+      'only if site.bindconf, binddir or bindzones point into the chroot: remove them, and where xcatd runs, save the zones in /root and make them anew, without the records added by hand',
+      // Before the first set-up no node is active.
+      savingFirst('/var/named', 'makedns -n', 'systemctl is-active xcatd >/dev/null'),
+    ],
   );
 }
 

@@ -11,7 +11,8 @@ import { configurationDirectory } from '../../xcat/layout';
 import type { Listing } from './listing';
 
 // A host's report is its listing, in as many private node attributes as that takes, and a short head. Every member of haclient can read and
-// write these attributes, so both parts are encrypted and authenticated.
+// write these attributes, so both parts are encrypted and authenticated. The hosts have no ssh trust, and such a member could answer a key
+// exchange in a node's name, so the key is derived from a secret that root already has on both.
 
 const format = 1;
 const cipher = 'aes-256-gcm';
@@ -144,9 +145,6 @@ export async function withdrawReport(key: Buffer | undefined, deadline: Deadline
   for (const head of heads.values())
     if (typeof head === 'object' && head.boot === bootId()) await withdrawPages(0, head.pages, deadline);
 }
-
-// The hosts have no ssh trust, and any member of haclient could answer a key exchange in a node's name. So the key is derived from a secret
-// that root already has on both.
 
 export const keyAdvice =
   'give both hosts the same /etc/corosync/authkey, readable by root only; corosync-keygen creates one';

@@ -97,7 +97,9 @@ export function routeFinding(pair: Pair): Finding {
     ),
     [
       'a failover changes how the nodes there are reached',
-      steps,
+      // A sentence before a command would be taken to introduce it, and get its host.
+      steps.filter((step) => typeof step !== 'string'),
+      steps.filter((step) => typeof step === 'string'),
       "add it to that host's network configuration too",
       ifIntended,
     ],

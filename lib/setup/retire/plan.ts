@@ -8,7 +8,7 @@ import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { printable } from '../../ocf/parameters';
 import type { Options } from '../../options';
-import { Refusal } from '../../runner/refusal';
+import { Refusal, refusalFor } from '../../runner/refusal';
 import type { Reporter } from '../../runner/reporter';
 import { checkPlan, performSteps } from '../../runner/runner';
 import type { Step } from '../../runner/step';
@@ -38,7 +38,7 @@ export const retirementPlan: readonly Step<unknown, Retirement>[] = [
 /** Checks everything and returns the plan, without changing anything. @throws Refusal. */
 export async function prepareRetirement(given: Options, log: Log) {
   const context = await examineRetirement(given, log).catch((error: unknown) => {
-    throw error instanceof Failure ? new Refusal([error.message]) : error;
+    throw error instanceof Failure ? refusalFor(error) : error;
   });
   const unknown = unknownValues(context);
   if (unknown.length > 0) throw new Refusal(unknown);

@@ -21,6 +21,8 @@ import { deleteShares, setAsideCopies, setAsidePlan, stayingShares } from '../..
 import { pause, servicesToPause } from '../../features/shares/steps';
 import { unitResources } from '../../features/units/resources';
 import { pastWithoutUnits, runningUnits, stayingOrders } from '../../features/units/retire';
+import { errorOf, problem } from '../../findings/finding';
+import { showFailures } from '../../findings/remedy';
 import { resumeLoggers } from '../../host/programs/loggers';
 import { storageFacts } from '../../inspection/facts/shared-directory';
 import { Deadline } from '../../ocf/deadline';
@@ -121,7 +123,7 @@ export const unregister: Step<never, Retirement> = {
     });
     const { allResources } = await clusterSituation();
     const left = allResources.find(({ id, nodes }) => nodes.length > 0 && resourceIds(context).includes(id));
-    if (left) throw new Error(`${left.id} has not stopped: see crm_mon -1rf`);
+    if (left) throw errorOf(problem(`${left.id} has not stopped`, showFailures));
     if (!attachedBy(shareddata.name)) throw new Error(`the management node has left ${context.node}`);
     say(`the former cluster configuration is in ${backUpCib(cib.text)}`);
     await applyPatch(patch, {});

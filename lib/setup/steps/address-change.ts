@@ -3,11 +3,22 @@ import { besideParameters, setMainAddress, withGroupKeptOn } from '../../cluster
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
+import { retireCommand } from '../../cluster/state/retired';
 import { clusterSituation } from '../../cluster/state/situation';
 import { provisionFor } from '../../database/provisions';
 import { extraVipDefinition } from '../../features/extra-vips/resources';
 import { stopExtraVips } from '../../features/extra-vips/steps';
-import { findingText, listed, listText, type Message, sampleText, warning } from '../../findings/finding';
+import {
+  type Finding,
+  listed,
+  listText,
+  type Message,
+  mergeFindings,
+  observed,
+  problem,
+  sampleText,
+  warning,
+} from '../../findings/finding';
 import { writeConfigFiles } from '../../host/files/config-files';
 import { readLocalFile } from '../../host/files/local-file';
 import { hostsFile, withHostRenamed } from '../../host/names/hosts-file';
@@ -139,7 +150,7 @@ const newAddress: Step<Change> = {
   },
 };
 
-async function obstacleTo(context: SetupContext): Promise<string | undefined> {
+async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
   const { address, newShares } = context;
   const { from, to, prefix } = changeOf(context);
   const deadline = Deadline.in(limitMs);
@@ -149,7 +160,10 @@ async function obstacleTo(context: SetupContext): Promise<string | undefined> {
     return `${to.ip}/${prefix} on ${address.nic} is not in the network of ${from.ip}, whose nodes would lose their server: add it with --extra-vip instead`;
   if (from.ip !== to.ip) {
     if (registeredExtraVips(await queryCib()).some(({ ip }) => ip === to.ip))
-      return `${to.ip} is a further virtual address: first run xcatha-setup retire --extra-vip ${to.ip}`;
+      return problem(`${to.ip} is a further virtual address`, [
+        'first run',
+        { command: retireCommand({ extraVips: [to.ip] }) },
+      ]);
     const ofNodes = [...held, ...context.records.flatMap(({ addresses = [] }) => addresses)].map(({ ip }) => ip);
     const isKnown = [...ofNodes, ...context.clusterAddresses].includes(to.ip);
     if (isKnown || (await otherHostAnswering(to.ip, address.nic, deadline)))
@@ -162,7 +176,8 @@ async function obstacleTo(context: SetupContext): Promise<string | undefined> {
   if (stale.length > 0)
     return `the last change of the address is incomplete: first run xcatha-setup on ${listText(stale)}`;
   const others = await register.check({ ...context, address: { ...address, ip: from.ip }, hostname: from.hostname });
-  if (others.state === 'impossible') return others.problems.map(findingText).join('; ');
+  if (others.state === 'impossible')
+    return mergeFindings(...others.problems.map((one): Finding => ({ severity: 'problem', ...observed(one) })));
   if (others.state === 'todo' || newShares.length > 0)
     return `the pair has other changes to make: first run xcatha-setup with --vip ${from.ip} --hostname ${from.hostname}`;
   return undefined;

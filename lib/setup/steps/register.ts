@@ -14,6 +14,7 @@ import { failCounts } from '../../cluster/state/history';
 import { bannedByProbe, relatedIds } from '../../cluster/state/probes';
 import { clusterSituation } from '../../cluster/state/situation';
 import { features } from '../../features/features';
+import { messageFor } from '../../findings/finding';
 import { withLocalState } from '../../features/units/resources';
 import { savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../ocf/deadline';
@@ -55,7 +56,7 @@ export const register: Step<{ readonly admitsNode: true }> = {
       if (plan.changes.length === 0) return StepPlan.done('the configuration needs no change');
       return StepPlan.todo(...plan.changes, ...plan.kept.map((kept) => `left unchanged: ${kept}`));
     } catch (error) {
-      return StepPlan.impossible(messageOf(error));
+      return StepPlan.impossible(messageFor(error));
     }
   },
 

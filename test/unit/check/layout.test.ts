@@ -1,8 +1,11 @@
+import { spawnSync } from 'node:child_process';
 import { test } from 'tap';
 import { describeResults } from '../../../lib/cli/check';
 import { counted, mergeFindings, warning } from '../../../lib/findings/finding';
 import { commandsOf, stepsOf } from '../../../lib/findings/remedy';
 import { render, wrap } from '../../../lib/findings/render';
+import { namedVariantFinding } from '../../../lib/inspection/rules/services';
+import { maskKeys } from '../../../lib/ocf/secrets';
 import { unwrapped } from '../printed';
 import { defects } from './defects';
 import { checked, goodFacts, passiveFacts } from './samples';
@@ -106,4 +109,29 @@ test('the readiness check refers to another check that reports the same fault, i
   t.match(await printedFor(here, 'database-dump', noDump), /ago\):\n +see database-dump\n/);
   t.match(await printedFor(other, 'nodes-files'), 'the verdict says so', 'this node does not see it');
   t.match(await printedFor(other, 'database-dump', noDump), 'the verdict says so', 'it is about the other node');
+});
+
+test('a key is masked wherever the line breaks', async (t) => {
+  const text = "named rejects its configuration: /etc/named.conf:12: unknown option 'qZxTkw7'";
+  t.notMatch(maskKeys(text), 'qZxTkw7');
+  const leaks = [30, 40, 50, 60, 70].filter((width) => maskKeys(wrap(text, '', width).join('\n')).includes('qZxTkw7'));
+  t.strictSame(leaks, []);
+});
+
+test('a subcommand stays with its program', async (t) => {
+  t.strictSame(wrap('to go on, run xcatha-setup check', '', 28), ['to go on, run', 'xcatha-setup check']);
+  t.strictSame(wrap('run xcatha-setup'), ['run xcatha-setup']);
+});
+
+test('the zones are made anew only for a chroot in the site table, and also before the first set-up', async (t) => {
+  const [, condition, remake] = stepsOf(namedVariantFinding(['named-chroot']).remedy).slice(-3);
+  t.match(condition, /^only if site\.bindconf/);
+  const programs = 'cp() { :; }; mktemp() { :; }; makedns() { echo made; }';
+  const run = (xcatd: string) =>
+    spawnSync('sh', ['-c', `${programs}; systemctl() { ${xcatd}; }; ${remake.command}`], {
+      encoding: 'utf8',
+      env: { PATH: '/usr/bin:/bin' },
+    }).stdout;
+  t.equal(run('true'), 'made\n');
+  t.match(run('false'), /^not done/);
 });

@@ -4,7 +4,7 @@ import { buildStatusReport, type StatusReport, statusCode } from '../../../lib/c
 import { describeStatus, statusAsJson } from '../../../lib/cli/status';
 import type { Terminal } from '../../../lib/cli/terminal';
 import { emptyLog } from '../../../lib/cluster/state/log';
-import { mergeFindings, problem, warning } from '../../../lib/findings/finding';
+import { counted, mergeFindings, problem, warning } from '../../../lib/findings/finding';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { clusterOf, type Edits, goodFacts, lossForecast, recorded } from '../check/samples';
 import { parseSituation } from '../crm-mon';
@@ -296,12 +296,14 @@ test('differences between the hosts are counted, unless another reason or an ear
       describeStatus({ ...healthy, readiness }, plain, now),
     )?.[1];
   };
-  const differ = (id: string, summary?: string) => ({
+  const differ = (id: string, count = 1) => ({
     id,
-    ...mergeFindings({ ...warning('/a differs', ''), summary }),
+    ...mergeFindings(warning(counted('differ', Array(count).fill('/a differs')), '')),
   });
   t.equal(line(differ('nodes-files')), '1 file differs');
-  t.equal(line(differ('nodes-files', '40 files differ'), differ('nodes-routes')), '40 files and 1 route differ');
+  const build = { id: 'nodes-files', ...mergeFindings(warning('xCAT is another build', '')) };
+  t.equal(line(build), 'xCAT is another build');
+  t.equal(line(differ('nodes-files', 40), differ('nodes-routes')), '40 files and 1 route differ');
   t.equal(line(differ('nodes-files'), problem('named is masked', '')), 'named is masked, and 1 more');
   t.equal(line({ id: 'nodes-files', ...warning('/a differs, /b differs', '') }), '/a differs, /b differs');
 });

@@ -46,7 +46,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   "Every upgrade of xCAT's packages runs it": { 'lib/backup/restore/plan.ts': ['xcatconfig -u'] },
   'It changes one setting, which is right on every host and at any time': {
-    'lib/backup/restore/local-files.ts': ['chown -R …: …'],
+    'lib/backup/restore/local-files.ts': ['chown -R … …'],
     'lib/inspection/rules/host.ts': ["sed -i 's/^SELINUX=", '--remove-args=enforcing'],
     'lib/xcat/references/running-nodes.ts': ['sed -i --follow-symlinks -E …'],
   },

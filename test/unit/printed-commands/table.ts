@@ -259,6 +259,7 @@ export const rows: Readonly<Record<string, Row>> = {
     prepare(hosts) {
       hosts.write({ 'mn1/var/named/db.cluster': 'added by hand', 'mn2/var/named/db.cluster': 'own' });
       hosts.standIn('makedns', 'echo "made by $$" >"$TOP/$HOST/var/named/db.cluster"');
+      hosts.standIn('systemctl', '[ "$*" = "is-active xcatd" ] && xcatha-failover --is-active');
     },
     effect: { 'mn1/var/named/db.cluster': /^made by/ },
     alsoActs: ['twice'],

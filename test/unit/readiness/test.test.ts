@@ -76,7 +76,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
   const asked: string[] = [];
   const questions = Object.entries(facts).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
   const reasons = await reasonsNotReady(Object.fromEntries(questions), checkNamed);
-  return { asked, reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
+  return { asked, texts: reasons.map(findingText), reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
 }
 
 test('a healthy node is ready, and neither the database nor the virtual address is queried', async (t) => {
@@ -170,9 +170,10 @@ test('each fault gives one reason', async (t) => {
     [{ moduleFailure: { why: 'perl does not run' } }, /^standby-modules: a test failed: perl does not run$/],
   ];
   for (const [changes, reason] of cases) {
-    const { reasons } = await tested(changes);
+    const { reasons, texts } = await tested(changes);
     t.equal(reasons.length, 1, reasons.join('; '));
     t.match(reasons[0], reason);
+    t.notMatch(texts[0], '[object ');
   }
 });
 

@@ -1,9 +1,12 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
+import { describeError } from '../../../lib/cli/errors';
+import { errorOf, problem } from '../../../lib/findings/finding';
+import { render } from '../../../lib/findings/render';
 import { Journal, type StepId } from '../../../lib/journal/journal';
 import { Interrupted, Refusal, SetupFailure } from '../../../lib/runner/refusal';
-import { checkPlan, hasWork, performPlan, performRemoval } from '../../../lib/runner/runner';
+import { checkPlan, hasWork, performPlan, performRemoval, performSteps } from '../../../lib/runner/runner';
 import { type RemovalContext, type RemovalStep, type Step, StepPlan } from '../../../lib/runner/step';
 import { recordingReporter, sampleContext } from '../setup/samples';
 
@@ -226,4 +229,23 @@ test('a removal undoes nothing: it stops at the failed step, and the next run re
   );
   const stopped = performRemoval(await checkPlan(parts, context), context, reporter, AbortSignal.abort());
   await t.rejects(stopped, { message: 'interrupted: run the command again to continue' });
+});
+
+test('the command of a finding that a step throws stands alone on its line', async (t) => {
+  const fail = () => Promise.reject(errorOf(problem('it has not stopped', ['see why', { command: 'crm_mon -1rf' }])));
+  const context = sampleContext(join(t.testdir(), 'journal.json'));
+  const todo = (...steps: Step[]) => steps.map((step) => ({ step, finding: StepPlan.todo('do') }));
+  const broken = fakeStep('data', [], { run: fail });
+  const plainly = fakeStep('data', [], { run: () => Promise.reject(new Error('disk full')) });
+  for (const [name, work] of Object.entries({
+    plan: () => checkPlan([fakeStep('vip', [], { check: fail })], context),
+    'set-up': () => performPlan(todo(broken), context, recordingReporter(), never),
+    'without a rollback': () => performSteps(todo(broken), context, recordingReporter(), never, false),
+    removal: () => performRemoval(todo(broken), context, recordingReporter(), never),
+    rollback: () =>
+      performPlan(todo(fakeStep('vip', [], { undo: fail }), plainly), context, recordingReporter(), never),
+  })) {
+    const { messages } = describeError(await work().catch((error: unknown) => error));
+    t.match(messages.flatMap((one) => render(one)).join('\n'), /has not stopped\n.*see why:\n +crm_mon -1rf$/m, name);
+  }
 });

@@ -7,12 +7,18 @@ import type * as AfterRemoval from '../../../lib/setup/after-removal';
 import { machine } from '../agents/machine';
 import { sourceTree } from '../support';
 
+const serverFile = '/etc/xcat/cert/server-cert.pem';
 const context = { takesData: true, others: ['mn2'], directory: '/shared' };
 
 /** The warnings on a host with these files, whose xcatd has a certificate for `name`. */
-async function warnings(t: Test, changes: object, name = 'mn1'): Promise<string> {
+async function warnings(
+  t: Test,
+  changes: object,
+  name = 'mn1',
+  read = async () => [{ file: serverFile, names: [name] }],
+): Promise<string> {
   const { leftToAdministrator } = t.mockRequire<typeof AfterRemoval>('../../../lib/setup/after-removal', {
-    '../../../lib/xcat/certificates': { certificateFacts: async () => [{ names: [name] }] },
+    '../../../lib/xcat/certificates': { certificateFacts: read },
   });
   return (await leftToAdministrator({ ...context, ...changes })).flatMap((one) => render(one)).join('\n');
 }
@@ -64,4 +70,15 @@ test('each cron job from the guide is reported, and a passive node gets no other
     found.map(({ items }) => items),
     [['/etc/cron.d/backup', '/etc/cron.d/metrics', '/etc/cron.d/prune', '/etc/systemd/system/own.service']],
   );
+});
+
+test("without xcatd's certificate, no command deletes a rule", async (t) => {
+  for (const read of [
+    () => Promise.reject(new Error('EIO')),
+    async () => [{ file: '/etc/xcat/cert/ca.pem', names: ['CA'] }],
+  ]) {
+    const text = await warnings(t, {}, 'mn2', read);
+    t.match(text, /still trusts mn2\s+to do: .*could\s+not\s+be\s+read/s);
+    t.notMatch(text, 'chtab');
+  }
 });

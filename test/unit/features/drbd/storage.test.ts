@@ -31,7 +31,7 @@ test("the first node's plan assumes the file system that it will create", async 
 test('the second node must mount the disk first, and find a data set on it', async (t) => {
   const { context, canBeExamined, expected, emptyProblem } = await provided({ part: 'second' });
   t.strictSame([canBeExamined, expected, context.expectedSpace], [false, {}, undefined]);
-  t.match(emptyProblem, /^\/shared holds no data set/);
+  t.match(emptyProblem.evidence, /^\/shared holds no data set/);
   t.equal((await provided({ part: 'member' })).emptyProblem, undefined);
 });
 

@@ -94,3 +94,10 @@ test('the work grows linearly with the number of networks and routes', async (t)
   const [few, many] = [workFor(100), workFor(1000)];
   t.ok(few >= 100 && many <= 11 * few, `${few} calls on addresses for 100 networks, ${many} for 1000`);
 });
+
+test('advice for one host does not introduce the command for the other', async (t) => {
+  const options = { isForTakeover: false, networks: ['10.148.0.0/16', '10.149.0.0/16'] };
+  const { remedy } = judged([link('10.148.0.0/16')], [gateway('10.1.1.1', '10.149.0.0/16')], options);
+  t.match(remedy, 'on mn1: ip route replace 10.149.0.0/16 via 10.1.1.1;');
+  t.match(remedy, 'connect mn2 to 10.148.0.0/16;');
+});
