@@ -63,7 +63,7 @@ test("an edit below /opt/xcat or in a service's configuration gives a warning, a
     '/opt/xcat/share/compute.tmpl /etc/chrony.conf /etc/httpd/conf.d/a.conf /etc/sudoers /var/spool/cron/root';
   const first = { ...filled(names, 'edited'), '/etc/rsyslog.d/nodes.conf': 'rule', '/etc/exports': '/home *(rw)' };
   t.same(await reported(t, first, filled(names, 'stock')), [
-    'warning: /etc/chrony.conf differs on mn2, /etc/httpd/conf.d/a.conf differs on mn2, /etc/rsyslog.d/nodes.conf is missing on mn2, the NFS export of /home is missing on mn2, /opt/xcat/share/compute.tmpl differs on mn2',
+    'warning: /etc/chrony.conf differs on mn2, /etc/httpd/conf.d/a.conf differs on mn2, /etc/rsyslog.d/nodes.conf is missing on mn2, the NFS export of /home is missing on mn2 and /opt/xcat/share/compute.tmpl differs on mn2',
     'ok: files that differ: /etc/sudoers and /var/spool/cron/root',
   ]);
 });
@@ -192,7 +192,7 @@ test('comments are ignored in the syntax of each program', async (t) => {
     '/etc/rsyslog.conf': `if $msg == "x #${text}"`,
     '/etc/httpd/conf/httpd.conf': `Redirect / #${text}`,
   }));
-  t.match(await reported(t, one, two), [/httpd.conf differs on mn2, \/etc\/rsyslog.conf differs/]);
+  t.match(await reported(t, one, two), [/httpd.conf differs on mn2 and \/etc\/rsyslog.conf differs/]);
 });
 
 test("files that a service's configuration includes are compared in any directory", async (t) => {
@@ -206,7 +206,7 @@ test("files that a service's configuration includes are compared in any director
   const names =
     '/srv/log/a.conf /srv/time/a.conf /srv/time/a.conf.1 /srv/unused.conf /etc/pki/tls/private/localhost.key /run/chrony-dhcp/a';
   t.same(await reported(t, { ...both, ...filled(names, 'x'), '/srv/tls/a b.crt': '' }, both), [
-    'warning: /srv/log/a.conf is missing on mn2, /srv/time/a.conf is missing on mn2, /srv/tls/a b.crt is missing on mn2',
+    'warning: /srv/log/a.conf is missing on mn2, /srv/time/a.conf is missing on mn2 and /srv/tls/a b.crt is missing on mn2',
   ]);
 });
 
@@ -234,7 +234,7 @@ test("directory modes are compared, and empty directories only in a synclist's s
     found.filter(({ severity }) => severity === 'warning').map((one) => findingText(one)),
     {
       length: 2,
-      0: /^\/srv\/sync\/new\/b is missing on mn2, the directory \/srv\/sync\/empty is missing on mn2: .*on mn2: .* install -d -m 00755 /,
+      0: /^\/srv\/sync\/new\/b is missing on mn2 and the directory \/srv\/sync\/empty is missing on mn2: .*on mn2: .* install -d -m 00755 /,
       1: /^\/opt\/xcat\/share has mode 755 on mn1 and 700 on mn2: .*on mn2: .* install -d -m 00755 \/opt\/xcat\/share;/,
     },
   );
@@ -268,13 +268,13 @@ test("a site's TLS certificate and key are compared, but the distribution's defa
   const [first, second] = ['one', 'two'].map((text) => ({ ...conf, ...filled(names.join(' '), text) }));
   t.equal(
     (await reported(t, first, second))[0],
-    'warning: /etc/ssl/certs/site.pem differs on mn2, /etc/ssl/private/site.key differs on mn2',
+    'warning: /etc/ssl/certs/site.pem differs on mn2 and /etc/ssl/private/site.key differs on mn2',
   );
 });
 
 test('unusual file names are compared and quoted, and a file above the size limit is compared by size', async (t) => {
   t.same(await reported(t, { '/opt/xcat/a\nb': '', '/opt/xcat/rh-/c': '' }, {}, { named: ['/opt/xcat'] }), [
-    'warning: "/opt/xcat/a\\nb" is missing on mn2, /opt/xcat/rh-/c is missing on mn2',
+    'warning: "/opt/xcat/a\\nb" is missing on mn2 and /opt/xcat/rh-/c is missing on mn2',
   ]);
   const grow = () => fs.truncateSync('/opt/xcat/big', 2 ** 27);
   const files = { '/opt/xcat/big': '' };
