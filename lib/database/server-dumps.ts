@@ -7,7 +7,7 @@ import { redact } from '../ocf/secrets';
 import { type ServerEngine, sharedConfigurationOf } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
 import { sql as mariadbSql } from './mariadb/provision';
-import { runFirstInstalled, runMariadb } from './mariadb/server';
+import { runMariadb } from './mariadb/server';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
 import { asPostgres, localServer, xcatConnection } from './postgresql/provision';
 
@@ -94,7 +94,8 @@ async function dumpMariadb(directory: string, stop: AbortSignal): Promise<void> 
   const flags = ['--single-transaction', '--routines', '--events', '--hex-blob', '--no-tablespaces'];
   const args = ['--protocol=socket', ...flags, '--add-drop-database', '--databases', '--', ...databases];
   const options = { outputFile: join(directory, dumpName), timeoutMs: dumpMs, stop };
-  requireSuccess('mariadb-dump failed', await runFirstInstalled(['mariadb-dump', 'mysqldump'], args, options));
+  const program = isInstalled('mariadb-dump') ? 'mariadb-dump' : 'mysqldump';
+  requireSuccess(`${program} failed`, await run(program, args, options));
   writeFileSync(join(directory, accountsName), await mariadbAccounts(stop), { mode: 0o600 });
 }
 

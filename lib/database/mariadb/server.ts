@@ -171,7 +171,7 @@ export function runMariadb(args: readonly string[], options: RunOptions): Promis
   return runFirstInstalled(['mariadb', 'mysql'], args, options);
 }
 
-export async function runFirstInstalled(
+async function runFirstInstalled(
   [name, next, ...others]: readonly [string, ...string[]],
   args: readonly string[],
   options: RunOptions,
