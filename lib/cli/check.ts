@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { type CheckFacts, type CheckResult, checkGroups, exitCodeOf, gatherSiteFacts, inspect } from '../check/inspect';
 import { awaitJoin } from '../cluster/state/joining';
-import { distinct, type Finding, findingText, partsOf, severities } from '../findings/finding';
-import { localClusterShell, remedyText } from '../findings/remedy';
+import { adviceText, distinct, type Finding, findingText, partsOf, severities } from '../findings/finding';
+import { localClusterShell } from '../findings/remedy';
 import { render, wrap } from '../findings/render';
 import { valueIfKnown } from '../inspection/fact';
 import { maskKeys } from '../ocf/secrets';
@@ -35,7 +35,7 @@ export function withAdvice<T extends Finding>(findings: readonly T[], { tools }:
   return findings.map((one) => ({
     ...one,
     state: one.severity,
-    advice: remedyText(one.remedy ?? '', shell),
+    advice: adviceText(one, shell),
     shell,
   }));
 }
@@ -72,7 +72,20 @@ function withoutRepeats(result: Row, all: readonly Row[]): Row {
     const first = faults.find(({ id }) => id === part.sameAs) ?? faults.find(saysIt) ?? result;
     return first === result ? part : { severity: part.severity, evidence: `see ${first.id}` };
   });
-  return parts[0] === result ? result : { ...result, parts: distinct(parts) };
+  if (parts[0] === result) return result;
+  const once = reasonsOnce([]);
+  return { ...result, parts: distinct(parts).map((part) => ({ ...part, evidence: once(part.evidence) })) };
+}
+
+/** Returns a function that leaves only the id of an exit reason that it has seen before, or that is in one of the `notes`. */
+export function reasonsOnce(notes: readonly Finding[]): (text: string) => string {
+  const said = notes.map(({ evidence }) => evidence);
+  return (text) => {
+    const [reason, id] = /(\[[a-z-]+\]) .*/.exec(text) ?? [];
+    const isRepeated = reason && said.some((one) => one.includes(reason));
+    said.push(text);
+    return isRepeated ? text.replace(reason, `${id} as above`) : text;
+  };
 }
 
 function hasFound({ state, advice }: Row): boolean {
@@ -83,7 +96,9 @@ function resultLines(result: Row, terminal: Terminal, shown: Verbosity): string[
   const { id, title, state, shell, details = [] } = result;
   const [width, allItems] = [proseWidth(terminal), shown !== 'found'];
   const label = state.padEnd(8);
-  const heading = wrap(title, `  ${label} ${id.padEnd(idWidth)} `, width).join('\n');
+  const heading = wrap(state === 'ok' ? title : `expected: ${title}`, `  ${label} ${id.padEnd(idWidth)} `, width).join(
+    '\n',
+  );
   const line = heading.replace(label, coloured(terminal, colours[state], label));
   if (!hasFound(result) && shown !== 'evidence') return [line];
   return [

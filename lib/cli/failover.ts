@@ -11,6 +11,7 @@ import {
 import type { FailoverPlan } from '../failover/plan';
 import { holdersWarning, requestsWarning, waitForRequests } from '../failover/requests';
 import { type Message, messageFor } from '../findings/finding';
+import { reasonsPage } from '../findings/remedy';
 import { Failure } from '../ocf/failure';
 import { type Options, type OptionTexts, optionTable } from '../options';
 import { pacemakerRuns } from '../pacemaker/installation';
@@ -79,7 +80,7 @@ function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const exitCode = hasBegun && !changedNothing.includes(id) ? exit.failed : exit.refused;
   const message = messageFor(error);
   if (typeof message === 'string' || !id) return { exitCode, messages: [id ? `${message} [${id}]` : message] };
-  return { exitCode, messages: [message, `docs/exit-reasons.md explains [${id}]`] };
+  return { exitCode, messages: [message, `${reasonsPage} explains [${id}]`] };
 }
 
 function optionProblem(texts: OptionTexts, options: Options): string | undefined {

@@ -2,8 +2,7 @@ import type { Command } from 'commander';
 import { elapsedSeconds, type LastMove } from '../check/status/last-move';
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
 import { isInTransition } from '../cluster/state/situation';
-import { ageText, type Finding, findingText, partsOf, severities } from '../findings/finding';
-import { remedyText } from '../findings/remedy';
+import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../findings/finding';
 import { render } from '../findings/render';
 import { replicationText } from '../inspection/rules/replication';
 import { reasonFinding } from '../inspection/rules/running';
@@ -13,7 +12,7 @@ import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';
 import { localTime } from '../pacemaker/time';
 import { type Readiness, readinessText, stateTexts } from '../readiness/verdict';
 import { groupedBy } from '../xcat/references/change';
-import { colours } from './check';
+import { colours, reasonsOnce } from './check';
 import { addReadOnlyCommand } from './command';
 import { publishFile, statusAsMetrics } from './metrics';
 import { coloured, print, proseWidth, standardTerminal, type Terminal } from './terminal';
@@ -45,7 +44,7 @@ function statusAs(format: string | undefined, report: StatusReport, terminal: Te
 }
 
 const retryTexts = {
-  on: 'on: clears transient failures while a resource is stopped',
+  on: 'on',
   off: 'off (g-xcat has the meta attribute xcatha-retry=false)',
   inactive: 'xcatha-retry.timer does not run on this node',
 } as const;
@@ -67,7 +66,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
   const once = reasonsOnce(notes);
   const rows: Readonly<Record<string, readonly Line[]>> = {
     'management node': [headline(report, now)],
-    degraded: report.degraded.map(once).map(reasonFinding),
+    degraded: report.degraded.map((text) => reasonFinding(once(text), / on (\S+): /.exec(text)?.[1])),
     // In an outage, a note has the next step.
     failed: report.failures
       .map(once)
@@ -91,7 +90,7 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
     replication: report.replication.map((one) => finding(one.inSync ? 'ok' : 'warning', replicationText(one))),
     'retry timer': report.retry ? [retryTexts[report.retry]] : [],
     'last move': lastMove ? [once(moveLines(lastMove).join('\n'))] : [],
-    fenced: report.fencing.slice(0, shownEvents).map(fencingLine),
+    fencing: report.fencing.slice(0, shownEvents).map(fencingLine),
   };
   const entries = Object.entries(rows).flatMap(([label, messages]) =>
     messages.map((message) => {
@@ -108,20 +107,14 @@ export function describeStatus(report: StatusReport, terminal: Terminal, now: Da
   return `${sorted.flatMap(({ lines }) => lines).join('\n')}\n`;
 }
 
-/** Returns a function that leaves only the id of an exit reason that it has seen before, or that is in one of the `notes`. */
-function reasonsOnce(notes: readonly Finding[]): (text: string) => string {
-  const said = notes.map(({ evidence }) => evidence);
-  return (text) => {
-    const [reason, id] = /(\[[a-z-]+\]) .*/.exec(text) ?? [];
-    const isRepeated = reason && said.some((one) => one.includes(reason));
-    said.push(text);
-    return isRepeated ? text.replace(reason, `${id} as above`) : text;
-  };
-}
-
 function headline(report: StatusReport, now: Date): Finding {
   const { state, hostname, address, activeNode, since, clusterProblem } = report;
   const name = hostname ? `${hostname}${address ? ` (${address})` : ''}` : (address ?? '');
+  const faulty = report.services.filter(({ problem }) => problem).map((service) => service.name);
+  if (state === 'running' && faulty.length + report.degraded.length > 0) {
+    const fault = faulty.length > 0 ? `has a fault in ${listText(faulty)}` : 'is degraded';
+    return finding('warning', `${name} runs on ${activeNode}, but ${fault}`.trim());
+  }
   const texts: Readonly<Record<GroupState, string>> = {
     running: `runs on ${activeNode}${since === undefined ? '' : ` since ${localTime(since)} (${ageText(Math.max(0, now.getTime() / 1000 - since))})`}`,
     partly: report.members.some(isInTransition)
@@ -129,7 +122,7 @@ function headline(report: StatusReport, now: Date): Finding {
       : 'is incomplete: some resources of the group are not started',
     stopped: 'does not run',
     unregistered: `none: the cluster has no group g-xcat (${absenceText(report)})`,
-    unknown: `is unknown: ${clusterProblem}`,
+    unknown: `may be down: ${clusterProblem}`,
   };
   return finding(state === 'running' ? 'ok' : 'problem', `${name} ${texts[state]}`.trim());
 }
@@ -145,7 +138,7 @@ function absenceText({ notes, directory }: StatusReport): string {
 /** Formats a move: its source, target and cause, then its timeline. */
 export function moveLines({ at, from, to, why, course }: LastMove): string[] {
   const moments = course.map(({ event }, index) => `${event} ${elapsedSeconds(course)[index] ?? '?'}`);
-  return [`${localTime(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `${moments.join(' → ')} s`];
+  return [`${localTime(at)} ${from ? `from ${from} ` : ''}to ${to}: ${why}`, `in seconds: ${moments.join(' → ')}`];
 }
 
 /** A passive node's verdict in a line. `check` shows each of its reasons on every node, with the remedy. */
@@ -154,8 +147,8 @@ function readinessFinding(readiness: Readiness, notes: readonly Finding[]): Find
   const verdict = [readinessText(readiness), ...remarks].join('; ');
   if (reasons.length === 0) return finding(state === 'ready' && remarks.length === 0 ? 'ok' : 'unknown', verdict);
   const others = reasons.filter(({ evidence }) => !notes.some((note) => note.evidence.includes(evidence)));
-  const why = others.length > 0 ? `: ${reasonsText(others)} ${seeCheck}` : ' (see the note)';
-  return finding('warning', `${node} ${stateTexts[state]}${why}`);
+  if (others.length === 0) return finding('warning', `a takeover by ${node} is blocked (see the note)`);
+  return finding('warning', `${node} ${stateTexts[state]}: ${reasonsText(others)} ${seeCheck}`);
 }
 
 /** What the findings of these comparisons count. */
@@ -189,7 +182,7 @@ function byState(items: readonly (readonly [state: string, name: string])[], orA
 }
 
 function placeText({ role, node, managed }: { role: string; node: string | undefined; managed?: boolean }): string {
-  return `${role.toLowerCase()}${node ? ` on ${node}` : ''}${managed === false ? ' (not managed)' : ''}`;
+  return `${role === 'Unknown' && node ? 'last seen' : role.toLowerCase()}${node ? ` on ${node}` : ''}${managed === false ? ' (not managed)' : ''}`;
 }
 
 function fencingLine(event: StatusReport['fencing'][number]): string {
@@ -203,9 +196,10 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
     return state === 'running' && activeNode !== thisNode ? [`run this command on ${activeNode} to see them`] : [];
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
   const texts = services.flatMap((one) => [(!isChanging && one.problem) || [], one.notice ?? []].flat());
-  const unreported = texts.filter((text) => !degraded.some((line) => line.includes(text))).map(reasonFinding);
+  const unreported = texts.filter((text) => !degraded.some((line) => line.includes(text)));
   const down = isChanging ? 'not up while the group is starting or stopping' : 'faulty';
-  return [...unreported, byState(services.map(({ name, problem }) => [problem ? down : 'running', name]))];
+  const listing = byState(services.map(({ name, problem }) => [problem ? down : 'running', name]));
+  return [...unreported.map((text) => reasonFinding(text, thisNode)), listing];
 }
 
 function dataMessage({ directory, owner, storageProblem, activeNode, mountedElsewhere }: StatusReport): Line {
@@ -228,10 +222,10 @@ export function statusAsJson(report: StatusReport): string {
     notes: report.notes.map((note) => findingText(note)),
     readiness: report.readiness.map(({ reasons, ...one }) => ({
       ...one,
-      reasons: reasons.map(({ remedy, parts, summary, ...reason }) => ({
-        ...reason,
-        advice: remedy && remedyText(remedy),
-      })),
+      reasons: reasons.map((reason) => {
+        const { remedy, parts, summary, effect, ...kept } = reason;
+        return { ...kept, advice: remedy && adviceText(reason) };
+      }),
     })),
     since: isoTime(since),
     members: members.map((resource) => ({ ...resource, since: isoTime(resource.since) })),

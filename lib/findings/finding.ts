@@ -1,5 +1,5 @@
 import { Failure, messageOf } from '../ocf/failure';
-import { type Remedy, remedyText } from './remedy';
+import { type ClusterShell, type Remedy, remedyText } from './remedy';
 
 /**
  * From best to worst. `skipped`: the rule does not apply to this node now. `unknown`: its facts are not available. `warning`: the
@@ -18,6 +18,8 @@ export interface Observation {
   readonly items?: readonly string[];
   /** The number of statements, of which a verdict carries only the first. */
   readonly count?: number;
+  /** What follows from it. It is printed below the items, so that a remedy begins with an action. */
+  readonly effect?: string;
 }
 
 /** The result of a rule. The set-up and failover refuse because of it; `check` and `status` print it. */
@@ -143,8 +145,12 @@ export function summaryOf(message: Message): string {
 
 /** A message in one line, for JSON and logs: what was seen, then what to do. */
 export function findingText(message: Message): string {
-  const { evidence, remedy = '' } = observed(message);
-  return [evidence, remedyText(remedy)].filter(Boolean).join(': ');
+  return [observed(message).evidence, adviceText(observed(message))].filter(Boolean).join(': ');
+}
+
+/** The effects and the remedy in one line. */
+export function adviceText(finding: Partial<Finding>, shell?: ClusterShell): string {
+  return remedyText([distinct(partsOf(finding).map(({ effect = '' }) => effect)), finding.remedy ?? ''], shell);
 }
 
 /** Formats a list as "a, b and c". */

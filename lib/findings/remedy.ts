@@ -119,6 +119,7 @@ export function onlyOnNode(node: string, command: string): Command {
   return { ...guarded(isNodeTest(node), command, `this is for ${node}`), host: node };
 }
 
+export const reasonsPage = '/usr/share/doc/xcatha/docs/exit-reasons.md';
 export const undoRun: Command = { command: 'xcatha-setup rollback' };
 export const showFailures: Command = { command: 'crm_mon -1rf' };
 

@@ -27,9 +27,10 @@ export function render(message: Message, layout: Layout = {}): string[] {
   const remedies = parts.map(({ remedy = '' }) => JSON.stringify(remedy));
   const lines = [...new Set(remedies)].flatMap((key) => {
     const alike = parts.filter((_, at) => remedies[at] === key);
-    const seen = alike.flatMap(({ evidence, summary, items = [] }) => [
+    const seen = alike.flatMap(({ evidence, summary, items = [], effect = '' }) => [
       ...wrap(summary ? `${summary}:` : evidence, heading ? margin : label, width),
       ...(layout.allItems ? items : sampleOf(items)).flatMap((item) => wrap(item, `${margin}- `, width)),
+      ...wrap(effect, margin, width),
     ]);
     const lead = (message.severity === 'ok' ? 'note:  ' : '  to do: ').padStart(label.length);
     return [...seen, ...remedyLines(alike[0]?.remedy ?? '', { ...layout, label: lead })];

@@ -87,7 +87,7 @@ export async function testReadiness<Known>(
   }
   await succeeds(setAttribute(nodeAttributes.ready, summary(reasons)));
   if (summary(reasons) === summary(last?.reasons ?? [])) return;
-  if (reasons.length === 0) say('this node is ready to fail over again');
+  if (reasons.length === 0) say('this node is ready to take over again');
   for (const reason of reasons) say(`this node is not ready: ${findingText(reason)}`);
 }
 
@@ -168,7 +168,7 @@ async function exchange(
       activeAt,
       remarks: [
         ...(obstacle ? [`the firewall was not tested: ${obstacle}`] : []),
-        ...(unknown.length > 0 ? [`not tested, because ${activeNode} could not list them: ${listText(unknown)}`] : []),
+        ...(unknown.length > 0 ? [`${listText(unknown)} were not tested: ${activeNode} could not list them`] : []),
       ],
     };
   } finally {

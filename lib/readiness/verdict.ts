@@ -123,7 +123,7 @@ export function timerAdvice(host: string): Remedy {
 }
 
 export const stateTexts = {
-  ready: 'is ready to fail over',
+  ready: 'is ready to take over',
   'not-ready': 'is not ready',
   stale: 'has a stale verdict',
   untested: 'has not been tested',

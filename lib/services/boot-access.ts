@@ -2,11 +2,12 @@ import { join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
 import { parentsOf } from '../host/files/paths';
 import { procText } from '../host/programs/processes';
+import { shellWord } from '../host/programs/shell-word';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { mountBehindLinks, pathBehindLinks, readMounts } from '../host/storage/mounts';
 import { sharedStorage, storageLimitMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import type { Problem } from '../ocf/failure';
+import { commandMark, type Problem } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import { configurationDirectory } from '../xcat/layout';
 import type { ServiceInstance } from './selection';
@@ -47,7 +48,7 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
   // in.tftpd enters its directory as root.
   const aboveRoot = name === 'tftp' ? parentsOf(pathBehindLinks(mounts, tftpDirectory)) : [];
   const closed = (found?.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
-  const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot: allow it with chmod a+rX`;
+  const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${commandMark}chmod a+rX ${closed.map(shellWord).join(' ')}`;
   return closed.length > 0 ? ({ id: 'files-unreadable', message } satisfies Problem) : undefined;
 }
 

@@ -73,7 +73,7 @@ test('in maintenance mode, with these failures on record, nothing changes the CI
 test('after the long outage, the retry timer restarts the management node and logs that', async (t) => {
   const active = await site.waitActive(undefined, limitMs);
   t.match(await retryLog(), /clearing the fail count of xcat-vip on mn\d.*\[link-down\]/);
-  t.match((await statusOn(active)).stdout, /^retry timer +on: /m);
+  t.match((await statusOn(active)).stdout, /^retry timer +on$/m);
   await active.run(['crm_resource', '--cleanup']);
 });
 

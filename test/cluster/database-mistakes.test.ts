@@ -30,7 +30,7 @@ test("while the database rejects xCAT's password, no node is ready and a move is
   await active.run(['runuser', '-u', 'postgres', '--', 'psql', '-c', "ALTER ROLE xcatadm PASSWORD 'another'"]);
   t.match(await deactivate(), { code: 2, stderr: /no start can succeed: .*password authentication failed/ });
   await reports(/no start can succeed: \[db-access\]/, site.other(active));
-  t.match(await status(), /is not ready/);
+  t.match(await status(), /a takeover by mn\d is blocked/);
   const finding = async () => (await check(active)).find(({ id }) => id === 'database-answers');
   t.match(await finding(), {
     state: 'problem',

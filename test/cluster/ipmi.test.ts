@@ -84,7 +84,7 @@ test('if the PDU fails too, nothing starts until an administrator confirms the p
   await active.powerCut();
   const waiting = await statusWith(passive, 'reboot of mn2: failed');
   t.match(waiting, 'stonith_admin --confirm mn2');
-  t.notMatch(waiting, /ready to fail over|run this command on/);
+  t.notMatch(waiting, /ready to take over|run this command on/);
   t.match(await type(passive, 'xcatha-failover --activate --dry-run'), 'mn2 has failed and is not yet fenced');
   t.strictSame(site.holders(), []);
   await type(passive, /^ +(if .* stonith_admin --confirm mn2;.*)$/m.exec(waiting)?.[1] ?? 'false');

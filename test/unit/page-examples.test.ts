@@ -38,7 +38,7 @@ test('the list of checks shows a warning as check prints it', async (t) => {
 
 test('each sample of status in the manual consists of whole entries of one transcript', async (t) => {
   const labels =
-    'management node|degraded|failed|note|compute nodes|nodes|readiness|resources|services|data|replication|last move|fenced';
+    'management node|degraded|failed|note|compute nodes|nodes|readiness|resources|services|data|replication|last move|fencing';
   const samples = new RegExp(`(?<=^\\$ xcatha-setup status\\n)[^$\`]+|^ {4}(${labels}) {2,}.*\\n( {5,}.*\\n)*`, 'gm');
   const entriesOf = (text: string) =>
     text

@@ -12,6 +12,7 @@ import { openLog } from '../../lib/ocf/log';
 import * as secrets from '../../lib/ocf/secrets';
 import { parseTable } from '../../lib/xcat/client';
 import { goodFacts } from './check/samples';
+import { unwrapped } from './printed';
 import { sourceTree } from './support';
 
 // Rule 13 of the design, for each way by which a text leaves the program.
@@ -97,7 +98,7 @@ async function printedBy(
   });
   (addStatusCommand ?? addCheckCommand)(new Command());
   await work(flags);
-  return printed;
+  return unwrapped(printed);
 }
 
 for (const name of ['status', 'check'] as const) {

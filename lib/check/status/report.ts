@@ -20,7 +20,7 @@ import { isGroupInTransition, isMountedElsewhere, settingsOrSkip, siteQuestions 
 import { unlistedFinding, unlistedNodes } from '../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../inspection/rules/failed-devices';
 import { type OwnRuns, unfinishedRun } from '../../inspection/rules/host';
-import { cleanupWithStorage, probeFinding } from '../../inspection/rules/placement-causes';
+import { probeFinding } from '../../inspection/rules/placement-causes';
 import {
   copyFinding,
   isAvailable,
@@ -28,6 +28,7 @@ import {
   replicaNodes,
   replicationReport,
 } from '../../inspection/rules/replication';
+import { groupCleanup } from '../../inspection/rules/running';
 import {
   nodeFinding,
   shutdownLockFinding,
@@ -269,13 +270,12 @@ function nodeState({ online, standby, maintenance, unclean, isUnseen }: NodeStat
 
 function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   const { resources, activeNode, absentNode } = cluster.situation;
-  const failed = groupFailures(cluster).failed.map(({ resource }) => resource);
-  const cleanup = cleanupWithStorage(cluster.cib, [...resources.map(({ id }) => id), ...failed]);
+  const { failed } = groupFailures(cluster);
   const hasGivenUp =
     !(activeNode ?? absentNode) && !isGroupInTransition(cluster) && failed.length > 0 && !outdatedSurvivor(cluster);
   const givenUp = {
     evidence: 'not all resources are started, after failures',
-    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${cleanup}`,
+    remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanup(cluster)}`,
   };
   const general = [
     ...startObstacles(cluster, found),

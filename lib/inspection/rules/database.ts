@@ -1,6 +1,6 @@
 import { locationsText } from '../../database/outside-files';
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy } from '../../findings/remedy';
+import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, registeredCluster, requireActive, requireFinished, settingsOrSkip } from '../questions';
@@ -42,7 +42,7 @@ export const databaseChecks: readonly Check[] = [
       return ok(facts.role === 'active' ? 'the table site was read' : 'the table site was read at the virtual address');
     const remedy = startObstacle(id, why)?.remedy;
     if (remedy) return problem(why, remedy);
-    const advice = 'docs/exit-reasons.md, xcat-db; the server must listen at the virtual address and accept both nodes';
+    const advice = `let the server listen at the virtual address and accept both nodes; see xcat-db in ${reasonsPage}`;
     return (facts.role === 'active' ? problem : warning)(why, advice);
   }),
   check('database-clients', 'all nodes and service nodes have access to the database', (facts) => {

@@ -14,8 +14,9 @@ export function dhcpFinding(facts: Facts): Finding {
   requireActive(facts);
   const dhcp = valueOrSkip(facts.dhcp);
   if (!dhcp) throw new NotApplicable('no DHCP server runs on this node');
-  const advice = `after a failover, clients would depend on this host until their leases end: ${setUpAgain}`;
-  return mergeFindings(ok(dhcp.unit), ...dhcp.faults.map((fault) => warning(fault, advice)), ...networkFindings(facts));
+  const effect = 'after a failover, clients would depend on this host until their leases end';
+  const faults = dhcp.faults.map((evidence) => warning({ evidence, effect }, setUpAgain));
+  return mergeFindings(ok(dhcp.unit), ...faults, ...networkFindings(facts));
 }
 
 function networkFindings(facts: Facts): Finding[] {

@@ -142,12 +142,13 @@ export const fencingChecks: readonly Check[] = [
       (event, at, all) => all.findIndex(({ target }) => target === event.target) === at,
     );
     const bad = latest.filter(({ status }) => status !== 'success');
-    const forget = remedy`check the device of that node, unless the network was gone (fence-xcatha refuses then; the log says so); after the repair: ${{ command: 'stonith_admin --cleanup --history NODE' }}`;
+    const forget = (node: string) =>
+      remedy`repair the fencing device of ${node}, or the network if the cluster's log says that fence-xcatha refused; then clear the history: ${{ command: `stonith_admin --cleanup --history ${node}` }}`;
     return mergeFindings(
       ok(latest.map((event) => `${event.target}: ${event.action} ${eventTimeText(event)}`).join('; ') || 'none'),
       ...failed,
       ...leftOffFindings(cluster),
-      ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget)),
+      ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget(target))),
     );
   }),
 ];

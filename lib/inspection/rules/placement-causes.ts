@@ -63,7 +63,7 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
     ...suspect(probed, probeFinding(cib, node, probed)),
     ...[...new Set(failed)].flatMap((id) => {
       const cleanup = isOwn(cib, id) ? cleanupWithStorage(cib, [id]) : { cleanup: id };
-      const advice = remedy`fix the cause, then ${cleanup}, or wait for failure-timeout`;
+      const advice = remedy`fix the cause, then ${cleanup}; without a cleanup, the fail count lasts until failure-timeout`;
       return suspect([id], warning(`${node} cannot take over because of the fail count of ${id}`, advice));
     }),
   ];

@@ -40,10 +40,10 @@ export function replicationText(report: ReturnType<typeof replicationReport>): s
     Down: 'down on this node',
     Unknown: 'state unknown',
   };
-  const link =
-    percent === undefined ? (words[connection] ?? `not connected (${connection})`) : `synchronising, ${percent}%`;
+  const link = percent === undefined ? (words[connection] ?? `not connected (${connection})`) : 'synchronising';
   const nodes = copies.map(
-    ({ node, role, disk, fencedBy }) => `${node} ${role ? `${role}/${disk}` : 'unknown'}${fencedBy ? ' (fenced)' : ''}`,
+    ({ node, role, disk, fencedBy }) =>
+      `${node} ${role ? `${role}/${disk}` : 'unknown'}${fencedBy ? ' (may not be promoted)' : ''}`,
   );
   return `DRBD ${resource} ${link}${suspended ? ', I/O suspended' : ''}: ${nodes.join(', ')}`;
 }

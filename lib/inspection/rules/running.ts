@@ -1,20 +1,61 @@
 import { groupFailures } from '../../cluster/state/failures';
 import { failedText, isStarted, whyUnknown } from '../../cluster/state/situation';
-import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy, showFailures } from '../../findings/remedy';
+import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type Remedy, reasonsPage, remedy, showFailures } from '../../findings/remedy';
+import { shellWord } from '../../host/programs/shell-word';
 import { commandMark, ellipsis } from '../../ocf/failure';
 import { NotApplicable } from '../fact';
-import { type Check, check, isGroupInTransition, obstaclesFor, registeredCluster, storageOrSkip } from '../questions';
+import type { Cluster } from '../facts/cluster';
+import {
+  type Check,
+  check,
+  clusterOrSkip,
+  type Facts,
+  isGroupInTransition,
+  obstaclesFor,
+  registeredCluster,
+  storageOrSkip,
+} from '../questions';
 import { cleanupWithStorage } from './placement-causes';
 import { outdatedSurvivor } from './replication';
 
-/** Makes a step of the command that an agent's reason may carry. Only the node that wrote the reason has the rest of one that was cut. */
-export function reasonFinding(reason: string): Finding {
-  const [cause = '', rest] = reason.split(commandMark);
-  if (rest === undefined) return { severity: 'warning', evidence: reason };
-  const [whole = '', ...others] = rest.split('; ');
-  const command = whole.endsWith(ellipsis) ? 'xcatha-setup status' : whole;
-  return warning([cause, ...others].join('; '), ['on the active node, run', { command }]);
+const commandInReason = new RegExp(`${commandMark}(.*?)(?=; |$)`, 'g');
+
+/** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
+export function reasonFinding(reason: string, host = 'the active node'): Finding {
+  const evidence = reason.replace(commandInReason, '');
+  const given = Array.from(reason.matchAll(commandInReason), ([, command = '']) => command);
+  const commands = distinct(given).map((one) => ({
+    command: one.endsWith(ellipsis) ? 'xcatha-setup status' : one,
+    host,
+  }));
+  if (commands.length > 0) return warning(evidence, commands);
+  if (reason.includes(' is down: '))
+    return warning(evidence, `repair its configuration on ${host}; it then starts by itself within about a minute`);
+  const unit = /unit (\S+) has no process/.exec(reason)?.[1];
+  if (!unit) return { severity: 'warning', evidence };
+  return warning(evidence, [
+    'see why',
+    { command: `journalctl -u ${shellWord(unit)}`, host },
+    'then start that unit there',
+  ]);
+}
+
+/** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
+export function degradedFindings(facts: Facts): Finding[] {
+  const obstacles = obstaclesFor('group-degraded', facts);
+  if (obstacles.length > 0) return obstacles;
+  return groupFailures(clusterOrSkip(facts)).degraded.map(({ resource, node, reason }) => ({
+    remedy: `${reasonsPage} explains the id in brackets`,
+    ...reasonFinding(`${resource} on ${node}: ${reason}`, node),
+  }));
+}
+
+/** The cleanup after which the cluster tries again to start whatever has failed or is not started. */
+export function groupCleanup(cluster: Cluster): Remedy {
+  const { failed, counts } = groupFailures(cluster);
+  const missing = cluster.situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
+  return cleanupWithStorage(cluster.cib, [...missing, ...[...failed, ...counts].map(({ resource }) => resource)]);
 }
 
 /** Checks of the group's runtime state. */
@@ -35,13 +76,9 @@ export const runningChecks: readonly Check[] = [
         places.join(', '),
         'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
       );
-    const missing = situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
-    const failed = groupFailures(cluster).failed.map(({ resource }) => resource);
-    const cleanup = cleanupWithStorage(cluster.cib, [...missing, ...failed]);
-    return problem(
-      places.join(', '),
-      remedy`the management node is incomplete; see why: ${showFailures}; to try again: ${cleanup}`,
-    );
+    const retry = remedy`see why: ${showFailures}; to try again: ${groupCleanup(cluster)}`;
+    const advice = groupFailures(cluster).failed.length > 0 ? 'see group-failures' : retry;
+    return problem({ evidence: places.join(', '), effect: 'the management node is incomplete' }, advice);
   }),
   check('group-failures', 'no action of a resource has failed', (facts) => {
     const cluster = registeredCluster(facts);
@@ -51,19 +88,12 @@ export const runningChecks: readonly Check[] = [
       ...failed.map(failedText),
       ...counts.map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
     ];
-    const ids = [...failed, ...counts].map(({ resource }) => resource);
-    const advice = remedy`docs/exit-reasons.md explains the id in brackets; after the repair: ${cleanupWithStorage(cluster.cib, ids)}`;
-    return warning(evidence.join('; '), advice);
+    const advice = remedy`repair the cause (${reasonsPage} explains the id in brackets), then ${groupCleanup(cluster)}`;
+    return mergeFindings(...evidence.map((one) => warning(one, advice)));
   }),
   check('group-degraded', 'no resource reports that it is degraded', (facts) => {
     const said = groupFailures(registeredCluster(facts)).degraded;
-    if (said.length === 0) return ok('no monitor reports it');
-    const obstacles = obstaclesFor('group-degraded', facts);
-    if (obstacles.length > 0) return mergeFindings(...obstacles);
-    const found = said.map(({ resource, node, reason }) => reasonFinding(`${resource} on ${node}: ${reason}`));
-    return mergeFindings(
-      ...found.map((one) => ({ remedy: 'docs/exit-reasons.md explains the id in brackets', ...one })),
-    );
+    return said.length === 0 ? ok('no monitor reports it') : mergeFindings(...degradedFindings(facts));
   }),
   check('group-owner', 'the owner record names the node where the group runs', (facts) => {
     const cluster = registeredCluster(facts);

@@ -1,5 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
-import { remedy, savingFirst } from '../../findings/remedy';
+import { reasonsPage, remedy, savingFirst } from '../../findings/remedy';
 import { isNfs } from '../../host/storage/mounts';
 import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
@@ -7,7 +7,7 @@ import { flushUnit } from '../../shared-data/flush';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../questions';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
-import { reasonFinding } from './running';
+import { degradedFindings, reasonFinding } from './running';
 import { managedUnitStarters } from './unit-starters';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
@@ -43,8 +43,14 @@ export const serviceChecks: readonly Check[] = [
     if (services.length === 0) throw new NotApplicable('the agent xcat-services has not started any service yet');
     const wrong = services.flatMap(({ problem: why }) => why ?? []);
     if (wrong.length === 0) return ok(services.map(({ name }) => name).join(', '));
-    const advice = 'see xcat-services in docs/exit-reasons.md, and the status of the unit in systemd';
-    return mergeFindings(...wrong.map(reasonFinding).map(({ evidence, remedy = advice }) => problem(evidence, remedy)));
+    const cluster = valueIfKnown(facts.cluster);
+    const reported = cluster ? degradedFindings(facts) : [];
+    const findings = wrong.map((reason) => {
+      const { evidence, remedy = `see xcat-services in ${reasonsPage}` } = reasonFinding(reason, cluster?.node);
+      const isReported = reported.some((one) => one.evidence.includes(evidence));
+      return { ...problem(evidence, remedy), ...(isReported && { sameAs: 'group-degraded' }) };
+    });
+    return mergeFindings(...findings);
   }),
   check('services-installed', 'this node has the package of each service that the management node runs', (facts) => {
     settingsOrSkip(facts);

@@ -3,7 +3,7 @@ import { groupFailures } from '../../cluster/state/failures';
 import { stoppedOnPurpose } from '../../cluster/state/group';
 import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
 import { type Finding, headed, listText, mergeFindings, problem, warning } from '../../findings/finding';
-import { onlyWithout, remedy } from '../../findings/remedy';
+import { onlyWithout, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
 import { corosyncValues } from '../../pacemaker/corosync';
@@ -64,7 +64,7 @@ const startRemedies: Partial<Record<ReasonId, string>> = {
 /** The obstacle, if the running group has a problem with which it could not start again. */
 export function startObstacle(id: ReasonId | undefined, reason: string): Obstacle | undefined {
   if (!id || !exitReasons[id].preventsStart) return undefined;
-  const finding = problem(`no start can succeed: ${reason}`, startRemedies[id] ?? `see ${id} in docs/exit-reasons.md`);
+  const finding = problem(`no start can succeed: ${reason}`, startRemedies[id] ?? `see ${id} in ${reasonsPage}`);
   return { ...finding, id: 'group-degraded', isOverridable: true };
 }
 
@@ -136,7 +136,7 @@ export function groupObstacles({ cib, situation }: GroupState, corosync?: string
   const node = situation.absentNode;
   if (unmanaged && node) {
     const evidence = `${node} has left the cluster while it ran the management node, and ${unmanaged.evidence}`;
-    const advice = remedy`${unmanaged.remedy ?? ''}; the cluster then starts it, and first fences ${node} unless that has rejoined`;
+    const advice = remedy`${unmanaged.remedy ?? ''}; the cluster first fences ${node}, unless ${node} has rejoined`;
     found.push({ ...problem(evidence, advice), id: 'group-unmanaged' });
   } else if (unmanaged) found.push({ ...unmanaged, id: 'group-unmanaged' });
   for (const id of stoppedOnPurpose(cib)) {
@@ -163,10 +163,11 @@ function noQuorumFinding({ cib, situation }: GroupState, corosync: string | unde
   );
 }
 
-function unmanagedFinding({ resources, nodes, maintenanceMode }: Situation): Finding | undefined {
+function unmanagedFinding({ resources, nodes, maintenanceMode, absentNode }: Situation): Finding | undefined {
+  const when = absentNode ? 'to start the management node now' : 'when the work is done';
   if (maintenanceMode) {
     const end = { setProperty: { name: 'maintenance-mode', value: 'false' } };
-    return warning('the cluster is in maintenance mode, so nothing fails over', remedy`when the work is done, ${end}`);
+    return warning('the cluster is in maintenance mode, so nothing fails over', remedy`${when}, ${end}`);
   }
   const unmanaged = resources.filter(({ managed }) => !managed);
   const blocked = unmanaged.filter((resource) => resource.blocked).map(({ id }) => id);
@@ -182,34 +183,31 @@ function unmanagedFinding({ resources, nodes, maintenanceMode }: Situation): Fin
   if (ids.length > 0) {
     const manage = forResources((id) => ({ manage: id }), ids);
     const end = forResources((id) => ({ endMaintenance: id }), ids);
-    return warning(
-      `unmanaged, so it does not move: ${ids.join(', ')}`,
-      remedy`when the work is done, ${manage}, ${end}`,
-    );
+    return warning(`unmanaged, so it does not move: ${ids.join(', ')}`, remedy`${when}, ${manage}, ${end}`);
   }
   const node = unmanaged[0] && inMaintenance(unmanaged[0])?.name;
   if (node === undefined) return undefined;
-  const end = remedy`when the work is done, ${{ endNodeMaintenance: node }}`;
+  const end = remedy`${when}, ${{ endNodeMaintenance: node }}`;
   return warning(`${node} is in maintenance, so the management node does not move`, end);
 }
 
 /** Whether the state of a node keeps it from running resources. */
 export function nodeFinding(name: string, node: NodeStatus | undefined): Finding | undefined {
-  const confirm = remedy`${name} is certainly switched off: ${onlyWithout(name, `stonith_admin --confirm ${name}`)}`;
+  const confirm = remedy`switch ${name} off by hand, and only when it is certainly off, confirm that: ${onlyWithout(name, `stonith_admin --confirm ${name}`)}`;
   if (node?.isUnseen) {
     return problem(
       `${name} has not joined the cluster, and is not known to be off`,
-      remedy`start it, or the cluster fences it as soon as it has quorum; only if that fails, and ${confirm}`,
+      remedy`start it, or the cluster fences it as soon as it has quorum; only if that fails, ${confirm}`,
     );
   }
   if (node?.unclean) {
-    const advice = remedy`no takeover before fencing succeeds: check the fencing devices: ${{ command: "stonith_admin --history '*' --verbose" }}`;
-    return problem(
-      `${name} has failed and is not yet fenced`,
-      node.online ? advice : remedy`${advice}, or, if ${confirm}`,
-    );
+    const advice = remedy`check the fencing devices: ${{ command: "stonith_admin --history '*' --verbose" }}`;
+    const effect = 'the management node may be down if it ran there, and no node takes over before fencing succeeds';
+    const evidence = `${name} has failed and is not yet fenced`;
+    return problem({ evidence, effect }, node.online ? advice : remedy`${advice}, or ${confirm}`);
   }
-  if (!node?.online) return warning(`${name} is not online`, 'bring it back; until then nothing can fail over to it');
+  const start = remedy`switch ${name} on; if it is on, start the cluster ${{ command: 'systemctl start pacemaker', host: name }}`;
+  if (!node?.online) return warning(`${name} is not online`, start);
   if (node.standby) return warning(`${name} is in standby`, remedy`when the work is done, ${{ unstandby: name }}`);
   if (!node.maintenance) return undefined;
   return warning(`${name} is in maintenance`, remedy`when the work is done, ${{ endNodeMaintenance: name }}`);

@@ -9,7 +9,7 @@ import {
   sampleText,
   warning,
 } from '../../findings/finding';
-import { remedy, showFailures } from '../../findings/remedy';
+import { reasonsPage, remedy, showFailures } from '../../findings/remedy';
 import { isIPv4 } from '../../host/network/ip-address';
 import { redact } from '../../ocf/secrets';
 import { engineOf } from '../../xcat/cfgloc';
@@ -39,7 +39,7 @@ export const xcatChecks: readonly Check[] = [
     if (!('known' in facts.xcatd))
       return problem(
         facts.xcatd.why,
-        remedy`docs/exit-reasons.md explains xcat-services; see what the cluster does: ${showFailures}`,
+        remedy`see xcat-services in ${reasonsPage}; see what the cluster does: ${showFailures}`,
       );
     const { engine, host } = facts.xcatd.known;
     const { database } = settingsOrSkip(facts);

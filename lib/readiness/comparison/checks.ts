@@ -67,7 +67,7 @@ export function obstacleFindings(hasKey: boolean, others: readonly Peer[]): Find
   return hasKey ? found : [...found, obstacle('this node has no key for the reports', keyAdvice)];
 }
 
-/** Adds the age of the other node's report to each finding. A stale report is no proof that the nodes agree. */
+/** Adds the age of the other node's report to each finding, from a minute on. A stale report is no proof that the nodes agree. */
 function compareWithEach(
   facts: ComparisonFacts,
   { id, judge, weight }: HostComparison,
@@ -94,7 +94,7 @@ function compareWithEach(
     const past = facts.now.getTime() / 1000 - peer.at;
     const age = Math.abs(past);
     const dated = past < -clockToleranceSeconds ? `dated ${ageText(age)} in the future` : `${ageText(age)} old`;
-    const aged = reworded(finding, (text) => `${text} (its report is ${dated})`);
+    const aged = age < 60 ? finding : reworded(finding, (text) => `${text} (its report is ${dated})`);
     if (age < staleSeconds || finding.severity === 'warning') return aged;
     return {
       severity: weight === 'note' ? 'skipped' : 'unknown',

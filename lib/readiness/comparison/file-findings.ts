@@ -166,7 +166,7 @@ function filesFinding(
     ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : choices),
     ifIntended,
   ];
-  const found = warning(counted(`files differ from ${other.node}`, texts), [...effects, ...steps]);
+  const found = warning({ ...counted(`files differ from ${other.node}`, texts), effect: effects.join('; ') }, steps);
   return { ...mergeFindings(found, ...uncompared), pending };
 }
 

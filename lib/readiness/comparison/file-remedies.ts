@@ -55,7 +55,7 @@ export function fileChoices({ own, other }: Pair, { name, here, there }: Differe
     ? ["it may hold a host's own address, name or identity, so do not copy it, but edit it on each host"]
     : [copy(first, second), ...(second.entry ? [copy(second, first)] : [])];
   return [
-    remedy`to see how ${name} differs ${onlyOnNode(first.node, show)}`,
+    remedy`to see how ${name} differs ${{ command: show, host: first.node }}`,
     ...copies,
     ...(second.entry ? [] : [choice('or to remove it', first, second, `rm ${file}`)]),
   ];

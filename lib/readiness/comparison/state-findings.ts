@@ -90,20 +90,12 @@ export function routeFinding(pair: Pair): Finding {
   const gap = areListed && scope.tables?.managed ? '' : "; the addresses in xCAT's other tables were not compared";
   if (found.length === 0) return ok(`${networks.length} networks beside those of the virtual addresses${gap}`);
   const steps = distinct(found.map(({ step }) => step)).slice(0, shownItems);
-  return warning(
-    counted(
-      'routes differ',
-      found.map(({ text }) => text),
-    ),
-    [
-      'a failover changes how the nodes there are reached',
-      // A sentence before a command would be taken to introduce it, and get its host.
-      steps.filter((step) => typeof step !== 'string'),
-      steps.filter((step) => typeof step === 'string'),
-      "add it to that host's network configuration too",
-      ifIntended,
-    ],
-  );
+  const texts = found.map(({ text }) => text);
+  const seen = { ...counted('routes differ', texts), effect: 'a failover changes how the nodes there are reached' };
+  // A sentence before a command would be taken to introduce it, and get its host.
+  const commands = steps.filter((step) => typeof step !== 'string');
+  const sentences = steps.filter((step) => typeof step === 'string');
+  return warning(seen, [commands, sentences, "add it to that host's network configuration too", ifIntended]);
 }
 
 export function timeFinding(pair: Pair): Finding {

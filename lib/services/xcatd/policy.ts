@@ -1,4 +1,5 @@
-import { attempt } from '../../ocf/failure';
+import { shellWord } from '../../host/programs/shell-word';
+import { attempt, commandMark } from '../../ocf/failure';
 import { isEnabled, isSet, type Row } from '../../xcat/client';
 
 /** The commands with which starts and monitors query xcatd, and their arguments. */
@@ -13,14 +14,17 @@ export function policyObstacle(rows: readonly Row[], host = 'localhost'): string
     .filter((row) => isEnabled(row) && isAny(row.noderange))
     .filter((row) => (isAny(row.name) || row.name === 'root') && (isAny(row.host) || row.host === host))
     .sort((one, other) => Number(one.priority) - Number(other.priority));
-  const repair = 'XCATBYPASS=1 chtab';
+  // A rule that also denies others must stay, so root gets a new one before all the rest.
+  const first = Math.min(2, ...rows.map(({ priority }) => Number(priority) || 0));
+  const repair = (priority = String(first > 0 ? first / 2 : first - 1)) =>
+    `${commandMark}XCATBYPASS=1 chtab priority=${shellWord(priority)} policy.name=root policy.rule=allow`;
   for (const [command, args] of Object.entries(queries)) {
     const rule = rules
       .filter(({ commands = '' }) => isAny(commands) || commands.split(',').includes(command))
       .find(({ parameters = '' }) => isAny(parameters) || attempt(() => new RegExp(parameters).test(args)));
-    if (!rule) return `no rule of xCAT's policy table lets root run ${command}; add one with ${repair}`;
+    if (!rule) return `no rule of the policy lets root run ${command}${repair()}`;
     if (!/allow|accept|trusted/i.test(rule.rule ?? ''))
-      return `rule ${rule.priority} of xCAT's policy table denies root's requests; correct it with ${repair}`;
+      return `rule ${rule.priority} of the policy table denies root${repair(rule.name === 'root' ? rule.priority : undefined)}`;
   }
   return undefined;
 }

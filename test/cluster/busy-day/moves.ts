@@ -54,7 +54,7 @@ export const changedPassword: Row = (t, scene) =>
     const { site, node } = scene;
     await setPassword(scene, 'another');
     await reports(t, node, /db-access/);
-    await reports(t, node, new RegExp(`^readiness +${site.other(node).name} is not ready`, 'm'));
+    await reports(t, node, new RegExp(`^readiness +a takeover by ${site.other(node).name} is blocked`, 'm'));
     const { code, stderr } = await node.exec(['xcatha-failover', '--deactivate'], limit);
     t.equal(code, 2, 'a move is refused');
     t.match(stderr, /password/, 'with the cause');

@@ -80,7 +80,7 @@ export async function becomesReady(t: Test, active: LabNode, passive: LabNode): 
   t.same([...alarms], [], 'no alarm on the way');
   for (const node of [active, passive]) {
     const stdout = new RegExp(
-      `^readiness +${passive.name} is ready to fail over \\(tested \\d+ s ago\\)\nresources`,
+      `^readiness +${passive.name} is ready to take over \\(tested \\d+ s ago\\)\nresources`,
       'm',
     );
     t.match(await node.exec(['xcatha-setup', 'status']), { code: 0, stdout }, `status on ${node.name}`);

@@ -20,7 +20,7 @@ test('by default, check prints only warnings and problems with their evidence an
     'xCAT',
     /^ {2}problem {2}xcatd-answers /,
     /^ {11}found: xcatd hangs$/,
-    /^ {11}to do: docs/,
+    /^ {11}to do: see xcat-services in \/usr\/share\/doc\//,
     '',
     /^\d+ checks: 1 problem, 1 warning, \d+ skipped, \d+ ok$/,
     '',
@@ -33,7 +33,10 @@ test('--all prints one line for each check, and --verbose adds the evidence', as
   const lines = describeResults(results, plain, 'all').split('\n');
   for (const { id } of results) t.equal(lines.filter((line) => line.includes(` ${id} `)).length, 1, id);
   const at = lines.findIndex((line) => line.startsWith('  problem  xcatd-answers '));
-  t.match(lines.slice(at + 1, at + 3), [/^ {11}found: xcatd hangs$/, /^ {11}to do: docs/]);
+  t.match(lines.slice(at + 1, at + 3), [
+    /^ {11}found: xcatd hangs$/,
+    /^ {11}to do: see xcat-services in \/usr\/share\/doc\//,
+  ]);
   t.equal(lines.filter((line) => line.includes('found: ')).length, 2, 'checks that pass show no evidence');
   t.match(lines.at(-2), /^\d+ checks: 1 problem, 1 warning, \d+ skipped, \d+ ok$/);
   const verbose = describeResults(results, plain, 'evidence');

@@ -52,7 +52,7 @@ test('status shows the active node, the last move and the fencing after the peer
   t.match(text, /\nnodes +mn1 online \(this node\); mn2 offline\n/);
   t.match(text, /\nresources +all started on mn1\n/);
   t.match(text, /\nlast move +2026-11-25 .* from mn2 to mn1: mn2 was fenced/);
-  t.match(text, /\nfenced +2026-11-\d\d \d\d:\d\d:25: reboot of mn2: success\n/);
+  t.match(text, /\nfencing +2026-11-\d\d \d\d:\d\d:25: reboot of mn2: success\n/);
   t.notMatch(text, /\x1b/);
   t.match(describeStatus(fenced, coloured, now), /^\x1b\[32mmanagement node {2}xcatmn/);
 });
@@ -180,9 +180,9 @@ test('status notes shutdown-lock, but not an expired move constraint', async (t)
 test('status reports a cluster that is absent or does not answer', async (t) => {
   const down = await report({ cluster: { why: 'the cluster does not answer on this node' } });
   t.equal(statusCode(down), 2);
-  t.match(describeStatus(down, plain, now), /is unknown: the cluster does not answer on this node\n/);
+  t.match(describeStatus(down, plain, now), /may be down: the cluster does not answer on this node\n/);
   const none = await report({ cluster: { known: undefined }, settings: undefined, storage: { why: 'not set up' } });
-  t.match(describeStatus(none, plain, now), /^management node {2}is unknown: no cluster software on this node\n/);
+  t.match(describeStatus(none, plain, now), /^management node {2}may be down: no cluster software on this node\n/);
   t.equal(none.storageProblem, undefined);
 });
 
@@ -267,10 +267,11 @@ test('status prints the command that releases a database lock on its own line', 
       plain,
       now,
     );
-  t.match(await textOf("run: mariadb -e 'KILL 7'"), /holds a lock\n.* run:\n +mariadb -e 'KILL 7'\n/);
+  t.match(await textOf("run: mariadb -e 'KILL 7'"), /holds a lock\n +to do: on mn1:\n +mariadb -e 'KILL 7'\n/);
   t.match(await textOf('run: kill 7; http: no process'), /holds a lock; http: no process\n.*\n +kill 7\n/);
+  t.match(await textOf('run: kill 7; tftp too; run: kill 8'), /lock; tftp too\n.*\n +kill 7\n +kill 8\n/);
   const cut = await textOf("run: psql -c 'SELECT ...");
-  t.match(cut, /on the active node, run:\n +xcatha-setup status\n/, 'a part of a command is not offered');
+  t.match(cut, /on mn1:\n +xcatha-setup status\n/, 'a part of a command is not offered');
   t.notMatch(cut, 'SELECT');
   const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'psql holds a lock; run: kill 7' }] };
   t.match(describeStatus(await report({ services }), plain, now), /\n +kill 7\n/, 'before a monitor has reported it');
@@ -338,7 +339,7 @@ test('while the group is leaving a node, the move that brought it there is not s
   const lost = await edited(/(<node name="mn1"[^>]*) unclean="false"/, '$1 unclean="true"');
   t.equal(lost.lastMove, undefined);
   t.equal(statusCode(lost), 2);
-  t.match(describeStatus(lost, plain, now), /is unknown: it ran on mn1, which has failed and is not yet\s+fenced\n/);
+  t.match(describeStatus(lost, plain, now), /may be down: it ran on mn1, which has failed and is not yet\s+fenced\n/);
 });
 
 test('a service that is not up yet is not reported as failed while the group is starting', async (t) => {
@@ -355,7 +356,7 @@ test("the passive node's readiness is shown with its age and affects the exit co
   const ready = { node: 'mn1', state: 'ready', ageSeconds: 40, reasons: [], remarks: [] } as const;
   t.match(
     describeStatus({ ...healthy, readiness: [ready] }, plain, now),
-    /\nreadiness +mn1 is ready to fail over \(tested 40 s ago\)\n/,
+    /\nreadiness +mn1 is ready to take over \(tested 40 s ago\)\n/,
   );
   t.equal(statusCode({ ...healthy, readiness: [ready] }), 0);
   const reason = {
@@ -367,7 +368,7 @@ test("the passive node's readiness is shown with its age and affects the exit co
   const bad: StatusReport = { ...healthy, readiness: [{ ...ready, state: 'not-ready', reasons: [reason] }] };
   const text = describeStatus(bad, plain, now);
   t.match(text, /\nreadiness +mn1 is not ready: named is masked \(see xcatha-setup check\)\n/);
-  t.notMatch(text, 'ready to fail over');
+  t.notMatch(text, 'ready to take over');
   t.equal(statusCode(bad), 1);
   t.strictSame(JSON.parse(statusAsJson(bad)).readiness, [
     {

@@ -32,6 +32,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
     'lib/setup/steps/policy.ts': ['chdef -t policy -o'],
     'lib/inspection/facts/node-differences.ts': ['chdef -t site …'],
     'lib/inspection/rules/xcat.ts': ['chdef -t site domain='],
+    'lib/services/xcatd/policy.ts': ['chtab priority=…'],
     'docs/exit-reasons.md': ['chdef -t site master=', 'chtab priority=1'],
     'docs/guide/backup.md': ['nodeset NODES boot'],
     'docs/guide/compute-nodes.md': ['chdef NODE status=booted'],

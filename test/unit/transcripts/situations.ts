@@ -8,8 +8,9 @@ import { remedy } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { takeoverChecks } from '../../../lib/readiness/comparison/checks';
 import { readinessOf } from '../../../lib/readiness/verdict';
+import { policyObstacle } from '../../../lib/services/xcatd/policy';
 import { drbdFacts, fenced } from '../check/drbd-samples';
-import { comparison } from '../check/reports';
+import { comparison, listing } from '../check/reports';
 import { checked, goodFacts, lossForecast, passiveFacts } from '../check/samples';
 
 // Each situation changes the recorded pair, and gives both commands the same facts. mn2 has been active since 04:06:25.
@@ -112,12 +113,15 @@ export const situations: readonly Situation[] = [
   { name: 'a healthy pair' },
   {
     name: 'two files and a route differ',
-    facts: () => ({
-      comparison: comparison(
-        { routes: [], at: at('04:19:48') },
-        { services: { '/etc/rsyslog.conf': 'x' }, xcat: { '/opt/xcat/lib/perl/xCAT_plugin/site.pm': 'y' } },
-      ),
-    }),
+    facts: () => {
+      const edited = (digest: string, time: string) => ({
+        ...listing().sections,
+        services: { files: { '/etc/rsyslog.conf': [digest, at(time)] } },
+        xcat: { files: { '/opt/xcat/share/xcat/install/rh/compute.rhels8.tmpl': [digest, at(time)] } },
+      });
+      const { known } = comparison({ routes: [], at: at('04:19:48'), sections: edited('x', '04:12:30') });
+      return { comparison: { known: { ...known, own: listing({ sections: edited('y', '01:45:00') }) } } };
+    },
   },
   brokenService(
     'dhcpd rejects its configuration',
@@ -159,7 +163,7 @@ export const situations: readonly Situation[] = [
     name: 'a forgotten session locks the database',
     ...degraded(`[db-locked] ${lock}`, 'xcat-db', 'xcat-services'),
     faults: { xcatd: lock },
-    remarks: ['not tested, because mn2 could not list them: the URLs of the web server'],
+    remarks: ["the web server's URLs were not tested: mn2 could not list them"],
   },
   {
     name: 'the active node is lost, and cannot be fenced',
@@ -176,7 +180,7 @@ export const situations: readonly Situation[] = [
     notices: [],
     facts: (usual) => {
       const cluster = valueOrSkip(usual.cluster);
-      const advice = remedy`fix the cause, then ${{ cleanup: 'xcat-network' }}, or wait for failure-timeout`;
+      const advice = remedy`fix the cause, then ${{ cleanup: 'xcat-network' }}; without a cleanup, the fail count lasts until failure-timeout`;
       const causes = [warning('mn1 cannot take over because of the fail count of xcat-network', advice)];
       return { forecast: lossForecast(cluster, {}, { missing: ['xcat-network'], causes }) };
     },
@@ -206,14 +210,14 @@ export const situations: readonly Situation[] = [
     'xcatd',
     'xcat-services',
     'policy-denies',
-    "rule 1 of xCAT's policy table denies root's requests; correct it with XCATBYPASS=1 chtab",
+    policyObstacle([{ priority: '1', name: 'root', rule: 'deny' }]),
   ),
   brokenService(
     'the console server has died',
     'goconserver',
     'xcat-services',
     'service-degraded',
-    'goconserver: unit goconserver has no process',
+    'unit goconserver has no process',
   ),
   {
     name: 'DRBD is synchronising the passive node',

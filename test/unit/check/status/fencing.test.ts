@@ -53,10 +53,10 @@ for (const [target, node] of [
 }
 
 test('status neither promises a failover nor refers to the active node while that awaits fencing', async (t) => {
-  t.match((await status({})).text, /is ready to fail over.*run this command on mn2/s);
+  t.match((await status({})).text, /is ready to take over.*run this command on mn2/s);
   const { text } = await status({ mon: (xml) => xml.replace(/(<node name="mn2"[^>]* unclean=)"false"/, '$1"true"') });
-  t.match(text, /\nnote +mn2 has failed and is not yet fenced\n.*mn1 is not ready \(see the note\)/s);
-  t.notMatch(text, /ready to fail over|run this command on/);
+  t.match(text, /\nnote +mn2 has failed and is not yet fenced\n.*a takeover by mn1 is blocked \(see the note\)/s);
+  t.notMatch(text, /ready to take over|run this command on/);
 });
 
 test('status lists merged requests as one fencing', async (t) => {
@@ -68,7 +68,7 @@ test('status lists merged requests as one fencing', async (t) => {
 
 test('status shows a manually confirmed fencing as such, and omits a date of 1970', async (t) => {
   const { text } = await status(withHistory('action="off" delegate="a human" completed="1970-01-03 03:00:00Z"'));
-  t.match(text, /^fenced +time unknown: off of mn1: confirmed by an administrator$/m);
+  t.match(text, /^fencing +time unknown: off of mn1: confirmed by an administrator$/m);
 });
 
 test('after a confirmation, status says that the start waits for the attempt that is under way', async (t) => {

@@ -127,21 +127,16 @@ for (const [what, first, second, wanted, kept] of [
   });
 }
 
-test('the first advised command shows the difference, and refuses on the other host', async (t) => {
+test('the first advised command shows the difference', async (t) => {
   for (const [first, shown] of [
     [{ [awkward]: 'one\n' }, /^(-rw.*\n){2}.*^-one\n\+two$/ms],
     [{}, /^-rw.*^\+two$/ms],
   ] as const)
     await t.test('the output shows the difference', async (t) => {
-      const { lines, run, choice, refuses } = await pair(t, first, { [awkward]: 'two\n' });
+      const { lines, run, choice } = await pair(t, first, { [awkward]: 'two\n' });
       const { node, command } = choice(/to see how/);
-      t.equal(lines[2], command);
+      t.equal(lines[1], command);
       t.match(await run(node, command), { stdout: shown, stderr: /^$/ });
-      await refuses(
-        nodes.find((one) => one !== node),
-        command,
-        'on the other host',
-      );
     });
 });
 
@@ -228,12 +223,12 @@ test('for a packaged file, the advice is to install the same version, or to copy
 });
 
 test('no command is advised for a file name with a newline', async (t) => {
-  t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 3, 1: /rename the files/ });
+  t.match((await pair(t, { 'a\nrm b': '' }, {})).lines, { length: 2, 0: /rename the files/ });
 });
 
 test('the readiness result refers to xcatha-setup check for the commands', async (t) => {
   t.match((await pair(t, { a: '' }, {}, { isForTakeover: true })).lines, {
-    length: 3,
-    1: /xcatha-setup check gives the commands/,
+    length: 2,
+    0: /xcatha-setup check gives the commands/,
   });
 });

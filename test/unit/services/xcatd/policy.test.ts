@@ -33,3 +33,12 @@ test('a rule counts only if it matches the host and the arguments of the queries
   t.match(withDenial({ host: 'mn1' }, 'mn1'), /^rule 0\.5 /);
   t.equal(policyObstacle([{ ...root, host: 'localhost' }]), undefined);
 });
+
+test("the repair corrects root's own rule, and leaves one that also denies others", async (t) => {
+  const commandFor = (...rows) => policyObstacle(rows)?.split('; run: ')[1];
+  const allowing = (priority: string) => `XCATBYPASS=1 chtab priority=${priority} policy.name=root policy.rule=allow`;
+  t.equal(commandFor({ ...root, rule: 'deny' }), allowing('2'));
+  t.equal(commandFor({ priority: '1', name: '*', rule: 'deny' }, root), allowing('0.5'));
+  t.equal(commandFor({ priority: '0', rule: 'deny' }), allowing('-1'));
+  t.equal(commandFor(), allowing('1'));
+});
