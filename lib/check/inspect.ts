@@ -78,7 +78,9 @@ const gatherTimeoutMs = 60_000;
 /** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
 export async function gatherSiteFacts(): Promise<CheckFacts> {
   const deadline = Deadline.in(gatherTimeoutMs);
-  return withWholeReasons(await answersTo(checkQuestions(deadline)), deadline);
+  const facts = await answersTo(checkQuestions(deadline));
+  // Gathering can take a minute, and a report may be written meanwhile.
+  return withWholeReasons({ ...facts, now: new Date() }, deadline);
 }
 
 /** Runs every check on the gathered facts, in the order of `checkGroups`. Never throws. */

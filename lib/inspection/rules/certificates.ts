@@ -51,7 +51,7 @@ export const certificateChecks: readonly Check[] = [
     if (server.names.some((name) => name.split('.')[0] === short)) return ok(server.names.join(', '));
     return ok(
       `${server.names.join(', ')}, not ${short}, which xCAT's commands and service nodes accept`,
-      remedy`only if another client rejects the name: ${regenerate}`,
+      'if another client rejects the name, see docs/checks.md',
     );
   }),
 ];

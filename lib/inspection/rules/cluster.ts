@@ -18,7 +18,7 @@ import { isSameNode } from '../../pacemaker/fencing/devices';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
-import { type Check, check, clusterOrSkip, obstaclesFor } from '../questions';
+import { type Check, check, clusterOrSkip, obstaclesFor, settingsOrSkip } from '../questions';
 import { probeFinding } from './placement-causes';
 import { quorumFinding } from './survival';
 import { nodeFinding, shutdownLockFinding } from './takeover-obstacles';
@@ -92,6 +92,7 @@ export const clusterChecks: readonly Check[] = [
   }),
   check('cluster-tuning', 'optional cluster properties for a fast takeover', (facts) => {
     const { cib } = clusterOrSkip(facts);
+    settingsOrSkip(facts);
     const names = Object.keys(tuningProperties);
     // Pacemaker 3.0.2 has renamed stonith-max-attempts.
     const isSet = (name: string) =>

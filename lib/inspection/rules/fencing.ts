@@ -29,7 +29,7 @@ import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { NotApplicable, valueIfKnown } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
-import { type Check, check, clusterOrSkip, type Facts, obstaclesFor } from '../questions';
+import { type Check, check, clusterOrSkip, type Facts, obstaclesFor, settingsOrSkip } from '../questions';
 import { failedDeviceFinding, leftOffFindings } from './failed-devices';
 import { startupFinding } from './takeover-obstacles';
 
@@ -119,10 +119,8 @@ export const fencingChecks: readonly Check[] = [
     // node.
     if (cluster.clusterNodes.every((node) => isGuarded(fencing, node)))
       return staleAddressFinding(fencing, facts) ?? headStartFinding(fencing);
-    const commands = arbiterCommands(fencing, cluster.clusterNodes, {
-      ip: facts.settings?.ip ?? 'ADDRESS',
-      ...pingParameter(cluster.cib),
-    });
+    const { ip } = settingsOrSkip(facts);
+    const commands = arbiterCommands(fencing, cluster.clusterNodes, { ip, ...pingParameter(cluster.cib) });
     return warning(
       'when the two nodes lose contact, each may fence the other at once',
       remedy`an active node that has lost its network may fence the healthy node: ${commands}`,

@@ -261,3 +261,27 @@ test('group-registered reports a problem if the node is set up but the cluster h
     { state: 'problem', evidence: /no group g-xcat/ },
   );
 });
+
+test('the facts are dated when the last has been read, so that no report read meanwhile lies in the future', async (t) => {
+  const atStart = await goodFacts({ now: new Date(0) });
+  let lastRead = 0;
+  const answersTo = async () => {
+    lastRead = Date.now();
+    return atStart;
+  };
+  const { gatherSiteFacts } = t.mockRequire('../../../lib/check/inspect', {
+    '../../../lib/inspection/fact': { ...require('../../../lib/inspection/fact'), answersTo },
+  });
+  t.ok((await gatherSiteFacts()).now.getTime() >= lastRead);
+});
+
+test('what the set-up would add to the cluster is advised only where there is a set-up', async (t) => {
+  const cib = (text: string) =>
+    text.replaceAll('load-threshold', 'other').replace(/<fencing-topology.*<\/fencing-topology>/s, '');
+  const advising = async (changes: object) =>
+    checked(await goodFacts(changes, { cib }))
+      .filter(({ advice }) => /--tune-cluster|fence-xcatha/.test(advice))
+      .map(({ id }) => id);
+  t.strictSame(await advising({}), ['cluster-tuning', 'fencing-tie']);
+  t.strictSame(await advising({ settings: undefined, role: 'plain' }), []);
+});

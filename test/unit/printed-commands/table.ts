@@ -224,7 +224,11 @@ export const rows: Readonly<Record<string, Row>> = {
   'giving a user another id': renumbering('users', 'passwd', /^mn2: usermod -u 1001 ops\nmn2: find .* -uid 1002 /),
   'giving a group another id': renumbering('groups', 'group', /^mn2: groupmod -g 1001 ops\nmn2: find .* -gid 1002 /),
   'new certificates': {
-    source: { 'lib/inspection/rules/certificates.ts': ['xcatconfig -c'], 'lib/findings/remedy.ts': ['cp -aH …'] },
+    source: {
+      'lib/inspection/rules/certificates.ts': ['xcatconfig -c'],
+      'docs/checks.md': ['cp -aH /etc/xcat', 'xcatconfig -c'],
+      'lib/findings/remedy.ts': ['cp -aH …'],
+    },
     print: async () => adviceOf(await goodFacts({ certificates: { known: [] } }), 'certificates-there').slice(0, 2),
     on: 'mn1',
     prepare: writing({
