@@ -115,13 +115,12 @@ function headline(report: StatusReport, now: Date): Finding {
     const fault = faulty.length > 0 ? `has a fault in ${listText(faulty)}` : 'is degraded';
     return finding('warning', `${name} runs on ${activeNode}, but ${fault}`.trim());
   }
+  const changing = report.members.find(isInTransition);
   const texts: Readonly<Record<GroupState, string>> = {
     running: `runs on ${activeNode}${since === undefined ? '' : ` since ${localTime(since)} (${ageText(Math.max(0, now.getTime() / 1000 - since))})`}`,
-    partly: report.members.some(isInTransition)
-      ? 'is starting or stopping'
-      : 'is incomplete: some resources of the group are not started',
+    partly: changing ? `is ${placeText(changing)}` : 'is incomplete: some resources of the group are not started',
     stopped: 'does not run',
-    unregistered: `none: the cluster has no group g-xcat (${absenceText(report)})`,
+    unregistered: `${name ? 'does not run' : 'none'}: the cluster has no group g-xcat (${absenceText(report)})`,
     unknown: `may be down: ${clusterProblem}`,
   };
   return finding(state === 'running' ? 'ok' : 'problem', `${name} ${texts[state]}`.trim());
@@ -197,8 +196,8 @@ function serviceMessages({ state, services, members, degraded, activeNode, thisN
   const isChanging = members.some((member) => member.node === thisNode && isInTransition(member));
   const texts = services.flatMap((one) => [(!isChanging && one.problem) || [], one.notice ?? []].flat());
   const unreported = texts.filter((text) => !degraded.some((line) => line.includes(text)));
-  const down = isChanging ? 'not up while the group is starting or stopping' : 'faulty';
-  const listing = byState(services.map(({ name, problem }) => [problem ? down : 'running', name]));
+  const settled = services.filter(({ problem }) => !(isChanging && problem));
+  const listing = byState(settled.map(({ name, problem }) => [problem ? 'faulty' : 'running', name]));
   return [...unreported.map((text) => reasonFinding(text, thisNode)), listing];
 }
 

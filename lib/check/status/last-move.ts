@@ -242,6 +242,8 @@ const relay = /^(pacemaker-fenced|stonith-ng|)$/;
 /** The scheduler's reasons for fencing a node that has left, and one that has not appeared since the cluster started. */
 const lostReason = /^peer is no longer part of the cluster/;
 const unseenReason = 'peer has not been seen by the cluster';
+/** Its reason after maintenance mode. It names whichever resource of the absent node it meets first. */
+const activeReason = /^\S+ is thought to be active there.*/;
 
 /** Returns the previous active node, why it was fenced, and the events before the takeover. */
 function explainFencing(
@@ -263,7 +265,8 @@ function explainFencing(
   // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
   const hasLeft = reason === undefined ? !relay.test(client) : lostReason.test(reason);
   const lost = hasLeft ? noticeOf('lost') : undefined;
-  const ownReason = failure ? failureText(failure) : lost ? 'contact with it was lost' : (reason ?? 'cause unknown');
+  const stated = reason?.replace(activeReason, 'it had left the cluster while resources ran on it') ?? 'cause unknown';
+  const ownReason = failure ? failureText(failure) : lost ? 'contact with it was lost' : stated;
   const isRequested = !(controller.test(client) || relay.test(client) || isConfirmation(event));
   const why = isRequested ? `${client} asked for it` : ownReason;
   const what = isConfirmation(event)

@@ -66,7 +66,7 @@ export function dataSetProblem(
   if (!manifest && activeOn !== undefined && activeOn !== cluster.node) {
     // Mounting a disk on two nodes corrupts it.
     return problem(
-      `${directory} holds no data set here, and the management node runs on ${activeOn}`,
+      `${directory} holds no data set here, and the management node ${cluster.situation.absentNode ? 'was last seen' : 'runs'} on ${activeOn}`,
       remedy`if the cluster mounts it, run this there, or move the management node here first: ${{ move: groupId }}; never mount it by hand then; else mount it; ${lostStorageAdvice}`,
     );
   }

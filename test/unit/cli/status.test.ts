@@ -346,8 +346,8 @@ test('a service that is not up yet is not reported as failed while the group is 
   const services = { known: [{ name: 'xcatd', units: ['xcatd'], problem: 'its main process is gone' }] } as const;
   const starting = (text: string) => text.replace(/(id="xcat-services"[^>]*) role="Started"/, '$1 role="Starting"');
   const line = async (edits: Edits) => describeStatus(await report({ services } as never, edits), plain, now);
-  t.match(await line({ mon: starting }), /not up while the group is starting or stopping: xcatd/);
-  t.notMatch(await line({ mon: starting }), /is gone|faulty/);
+  t.match(await line({ mon: starting }), /^management node .* is starting on mn2$/m);
+  t.notMatch(await line({ mon: starting }), /is gone|faulty|: xcatd/);
   t.match(await line({}), /services +its main process is gone.*faulty: xcatd/s);
 });
 

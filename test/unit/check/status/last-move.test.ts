@@ -525,3 +525,12 @@ test('an unknown cause is published with the name of the node, and counts for a 
     'a node that saw it knows better',
   );
 });
+
+test('a node that had left with active resources is the cause of its fencing, and none of those resources', async (t) => {
+  const details = ['fence-mn1 is thought to be active there'];
+  const unclean = { what: 'unclean', subject: 'mn2', at: at - 3, exact: true, details } as const;
+  const move = lastMove([operation('mn1', 'start', at)], [{ ...fenced, client: 'pacemaker-controld' }], 'mn1', [
+    unclean,
+  ]);
+  t.match(move?.why, /^mn2 was fenced \(.*\): it had left the cluster while resources ran on it$/);
+});
