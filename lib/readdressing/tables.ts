@@ -66,7 +66,8 @@ export async function correct(find: () => Promise<References>, work: StepIo): Pr
   for (let round = 1, found = first; ; round++, found = await find()) {
     await replaceServersInFiles(found.files, found.addressing.exchange, work);
     // As lines that stay: they are the record of the former values.
-    const [edited] = await applyChanges(found.changes, { progress: work.say, stop: work.stop });
+    const progress = (line: string) => work.say(`changing: ${line}`);
+    const [edited] = await applyChanges(found.changes, { progress, stop: work.stop });
     if (edited === undefined) return first;
     if (round === maxRounds)
       throw new Error(
@@ -107,18 +108,19 @@ export function runningNodeLines(found: References): string[] {
   return [
     'when xCAT is up, update the running nodes yourself with:',
     ...commands.map((command) => `  ${command}`),
-    'repeat that for nodes outside the group all, and remount what has changed in /etc/fstab',
+    'then remount what has changed in their /etc/fstab',
   ];
 }
 
 /** Returns the commands that update running nodes, or none if no node can have received a replaced address. */
 export function nodeCommands({ addressing, tables, changes, files, shared }: References): string[] {
   const { exchange } = addressing;
-  const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
+  const nodes = tables.nodelist ?? [];
   const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);
   const isOld = (server: string) => exchange.has(server.toLowerCase());
   const isNeeded = nodes.length > 0 && (files.length > 0 || changes.some(wasGiven));
-  return isNeeded ? runningNodeCommands(exchange, nodes, shared, serviceNodeRange(tables, addressing)) : [];
+  const hosts = nodes.flatMap(({ node = '', groups }) => (isOld(node) || groups?.includes('__mgmtnode') ? node : []));
+  return isNeeded ? runningNodeCommands(exchange, hosts, shared, serviceNodeRange(tables, addressing)) : [];
 }
 
 /** Whether conserver may send consoles to a single host. goconserver on a management node serves all, whatever the table says. */

@@ -78,7 +78,7 @@ test('a new address is refused without --change-address, if it is in use, or on 
 
 test('a run that is killed after the restart is rolled back', async (t) => {
   const before = await naming(oldIp);
-  t.match(await node.run([...change, '--dry-run'], limit), `master=${newIp} (now ${oldIp})`);
+  t.match(await node.run([...change, '--dry-run'], limit), `master=${newIp} (old value: ${oldIp})`);
   await killWhen(t, `grep -q 'localhost,${newIp}' /var/lib/postgresql/*/main/postgresql.auto.conf`);
   t.equal(await dig(newIp, `head.${site.lab.domain}`), newIp);
   t.comment(await node.run(['xcatha-setup', 'rollback'], limit));

@@ -65,7 +65,7 @@ test('a pair is set up, whose first host has run goconserver but has no configur
     `cp /etc/goconserver/server.conf /root; chdef cn1 cons=lab; makegocons
     cp /root/server.conf /etc/goconserver; rm ${rotationFile}; chdef cn1 cons= conserver=mn1`,
   );
-  t.match(await site.setUp('mn1'), 'chtab node=cn1 nodehm.conserver= (now mn1)');
+  t.match(await site.setUp('mn1'), 'chtab node=cn1 nodehm.conserver= (old value: mn1)');
   await site.setUp('mn2');
   await site.waitActive('mn1');
   t.equal(await shown(mn1, 'ActiveState'), 'inactive');

@@ -325,7 +325,7 @@ export const hostsEntry: Step<Record<string, string>> = {
   async check(context) {
     const lines = Object.entries(renamedLines(context));
     if (lines.length === 0) return StepPlan.done('it has no line for the former address');
-    return StepPlan.todo(...lines.map(([before, after]) => `${after.trim()} (now ${before.trim()})`));
+    return StepPlan.todo(...lines.map(([before, after]) => `${after.trim()} (old value: ${before.trim()})`));
   },
 
   async run({ context, memo, note }) {

@@ -58,7 +58,7 @@ export function commandText(change: AttributeChange): string {
 }
 
 function changeText(change: AttributeChange): string {
-  return `${commandText(change)} (now ${redact(change.found) || 'empty'})`;
+  return `${commandText(change)} (old value: ${redact(change.found) || 'empty'})`;
 }
 
 /** Formats changes for a plan: the first few of each column, then the rows of the rest. */

@@ -160,9 +160,9 @@ test('the plan for 10,000 nodes is short, and shows no password', async (t) => {
   const linuximage = [{ imagename: 'img', pkgdir: 'http://user:Secret@mn1/os' }];
   const lines = changeLines(corrections({ site, networks, noderes: [all], nodehm, linuximage }, addressing));
   t.same(lines.slice(4), [
-    'chtab node=n4 nodehm.conserver= (now mn1)',
+    'chtab node=n4 nodehm.conserver= (old value: mn1)',
     'and nodehm.conserver in 9995 more rows: n[5-9999]',
-    `chtab imagename=img linuximage.pkgdir=http://user:***@${vip}/os (now http://user:***@mn1/os)`,
+    `chtab imagename=img linuximage.pkgdir=http://user:***@${vip}/os (old value: http://user:***@mn1/os)`,
   ]);
 });
 
