@@ -1,4 +1,4 @@
-import { findingText, type Message, observed } from '../findings/finding';
+import { findingText, type Message, observed, summaryOf } from '../findings/finding';
 import { staticHostname } from '../host/names/static-hostname';
 import { maskKeys } from '../ocf/secrets';
 import type { Options } from '../options';
@@ -19,6 +19,8 @@ export interface Change {
   /** The plan as text, for --dry-run and the confirmation. */
   readonly plan: string;
   readonly warnings?: readonly Message[];
+  /** Those of the warnings that are acted on after the change. A run shows their remedies at its end. */
+  readonly afterwards?: readonly Message[];
   readonly switches?: readonly SwitchedPath[];
   /** Without a question, the change needs no confirmation. */
   readonly question?: string | undefined;
@@ -99,7 +101,8 @@ export class Driver {
     const { session, flags } = this;
     const { nothingToDo, result, switches = [] } = change;
     const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? checkCallers(switches) : [])];
-    for (const warning of warnings) session.say(observed(warning), 'warning: ');
+    const deferred = (!flags.dryRun && !flags.json && change.afterwards) || [];
+    for (const one of warnings) session.say(observed(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
     if (flags.dryRun) {
       this.printLast((flags.json && change.planAsJson?.(warnings)) || change.plan);
     } else if (flags.json && result) {
@@ -137,14 +140,14 @@ export class Driver {
     this.progress = progress;
     if (change.opening) progress.line(change.opening);
     if (!this.hasBegun && (session.hasTerminal || process.env.SSH_CONNECTION)) {
-      const journal = `journalctl -t ${session.program} on ${staticHostname() ?? 'this host'}`;
-      progress.line(`${change.name} goes on if this session ends; its output is also in ${journal}`);
+      const where = `to see its output on ${staticHostname() ?? 'this host'}:\n  journalctl -t ${session.program}`;
+      progress.line(`${change.name} goes on if this session ends; ${where}`);
     }
     this.hasBegun = true;
     progress.expectWarnings(warnings);
     await change.run(progress, session.catchInterruptions());
     // Only a change that is confirmed has a plan and steps that scroll its warnings away.
-    if (change.question !== undefined) progress.repeatWarnings();
+    if (change.question !== undefined) progress.repeatWarnings(change.afterwards);
     if (change.closing) progress.line(change.closing);
   }
 

@@ -67,11 +67,11 @@ export class ProgressReporter implements Reporter {
     if (isShown) this.showWarning(message);
   }
 
-  /** The warnings of the plan and the run have scrolled away by its end. This names each, without repeating its list and its remedy. */
-  repeatWarnings(): void {
+  /** The warnings of the plan and the run have scrolled away by its end. This names each, and shows those `inFull` with their remedies. */
+  repeatWarnings(inFull: readonly Message[] = []): void {
     const { size } = this.warnings;
     if (size > 0) this.line(`finished with ${size === 1 ? '1 warning' : `${size} warnings`}:`);
-    for (const message of this.warnings.values()) this.showWarning(summaryOf(message));
+    for (const one of this.warnings.values()) this.showWarning(inFull.includes(one) ? one : summaryOf(one));
   }
 
   say(text: string): void {

@@ -88,21 +88,23 @@ function switchedByRollback(journal: Journal | undefined): SwitchedPath[] {
 }
 
 async function removal(context: RemovalContext): Promise<Change> {
-  const { node, withoutStorage, takesData, attachments } = context;
+  const { node, withoutStorage, takesData, attachments, isElsewhere, others } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
   const left = await leftToAdministrator(context);
   const replaced = takesData ? attachments.map(({ path }) => path) : [];
+  const isLast = isElsewhere && others.length <= 1;
   const command = `xcatha-setup remove${withoutStorage ? ' --without-storage' : ''}`;
   return {
     name: 'the removal',
     plan: describePlan(lines),
     warnings: [...(withoutStorage ? lossesOf(context) : []), ...plannedWarnings(checked), ...left],
+    afterwards: left,
     switches: attachedSet() ? pathsDetachedBy('pacemaker') : withEffect('left-behind', replaced),
     question: planQuestion,
     opening: `removing the set-up from ${node}`,
     run: (reporter, stop) => performRemoval(checked, context, reporter, stop),
-    closing: `done; if the other node is still set up, run ${command} there too`,
+    closing: isLast ? 'done' : `done; if the other node is still set up, run this there too:\n  ${command}`,
     ...removalJson(node, lines),
   };
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { awaitJoin } from '../cluster/state/joining';
-import { reworded } from '../findings/finding';
+import { type Message, observed, reworded } from '../findings/finding';
 import type { OptionTexts, SetupOptions } from '../options';
 import { Refusal } from '../runner/refusal';
 import { completeOptions, takenText } from '../setup/known-options';
@@ -90,10 +90,10 @@ export function setupCommand(): Command {
 }
 
 /** Returns the given options, completed with those that the pair already has. @throws Refusal. */
-async function allOptions(given: OptionTexts, say: (text: string) => void): Promise<SetupOptions> {
+async function allOptions(given: OptionTexts, say: (message: Message) => void): Promise<SetupOptions> {
   await awaitJoin(say);
   const { texts, taken } = await completeOptions(given);
-  for (const one of taken) say(takenText(one));
+  for (const one of taken) say(observed(takenText(one)));
   if (lacksRequired(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
   return readOptions(texts);

@@ -4,6 +4,8 @@ import { type ClusterShell, commandsOf, type Remedy, stepsOf } from './remedy';
 
 /** The width of prose where the output is no terminal. */
 export const plainWidth = 100;
+/** What is left of it below the title of a step. */
+export const stepTextWidth = plainWidth - 15;
 
 export interface Layout {
   readonly width?: number;

@@ -125,8 +125,10 @@ export const dhcpWarning = warning(
   remedy`for others, on the active node, save its configuration in /root and make it anew, without your edits: ${savingFirst('$(ls -d /etc/dhcp /etc/kea 2>/dev/null)', 'makedhcp -n && makedhcp -a')}`,
 );
 
-const runningNodesWarning =
-  'running nodes keep the old address until they boot: afterwards, update them with the xdsh commands of the plan';
+const runningNodesWarning = warning(
+  'running nodes keep the old address until they boot',
+  'afterwards, update them with the xdsh commands of the plan',
+);
 
 /** Returns the changes that this run has recorded, including those from before an interruption. */
 function changesIn({ journal }: SetupContext): AttributeChange[] {
@@ -230,9 +232,10 @@ export async function ownAddressing(context: RemovalContext, tables: TableRows):
   return singleHostAddressing(await pairHere(context.virtual, tables, Deadline.in(lookMs)));
 }
 
-function abandonedWarning(context: RemovalContext): string {
+function abandonedWarning(context: RemovalContext): Message {
   const gone = context.virtual.map(({ ip, hostname }) => (hostname ? `${ip} (${hostname})` : ip));
-  return `afterwards no host answers at ${gone.join(', ')}: point your own DNS records, scripts and other hosts to ${context.node}`;
+  const advice = `point your own DNS records, scripts and other hosts to ${context.node}`;
+  return warning(`afterwards no host answers at ${gone.join(', ')}`, advice);
 }
 
 function noOwnAddress({ node, ip }: RemovalContext): string {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { runningSiteUnits, startUnits, stopUnits } from '../../features/units/steps';
 import { problem } from '../../findings/finding';
 import { remedy, undoRun } from '../../findings/remedy';
+import { stepTextWidth, wrap } from '../../findings/render';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run, runOk } from '../../host/programs/run';
@@ -167,7 +168,7 @@ export const data: Step<DataMemo> = {
     const running = runningServices(context.database);
     const writing = writingServices(pathsOf(context), await ownSite()).flatMap(unitsOf);
     return StepPlan.todo(
-      `use the xCAT data of ${node}: ${inventoryText(context.inventory)}`,
+      ...wrap(`use the xCAT data of ${node}: ${inventoryText(context.inventory)}`, '', stepTextWidth),
       'stop xcatd, its database and the consoles for the last pass',
       ...writing
         .filter((unit) => running.includes(unit))

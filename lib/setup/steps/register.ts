@@ -16,6 +16,7 @@ import { clusterSituation } from '../../cluster/state/situation';
 import { features } from '../../features/features';
 import { withLocalState } from '../../features/units/resources';
 import { messageFor } from '../../findings/finding';
+import { stepTextWidth, wrap } from '../../findings/render';
 import { savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -157,7 +158,7 @@ export const removeGroup: RemovalStep = {
     return StepPlan.todo(
       ...storage.map(({ attributes }) => `keep ${attributes.id} on ${node} until the data is copied`),
       'stop g-xcat',
-      `delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`,
+      ...wrap(`delete ${objects.map(({ attributes }) => attributes.id).join(', ')}`, '', stepTextWidth),
     );
   },
 
@@ -174,7 +175,8 @@ export const removeGroup: RemovalStep = {
     }
     if (context.takesData) await pinStorage(context.node);
     const { removed, backup } = await unregister({ stopBy: Deadline.in(settleMs) });
-    say(`removed from the cluster: ${removed.join(', ')}; backup of the previous CIB: ${backup ?? 'none needed'}`);
+    const text = `removed from the cluster: ${removed.join(', ')}\nbackup of the previous CIB: ${backup ?? 'none needed'}`;
+    for (const line of wrap(text, '', stepTextWidth)) say(line);
   },
 };
 

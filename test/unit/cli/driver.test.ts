@@ -118,7 +118,7 @@ test('on a terminal, a command without output shows a waiting line, and erases i
   await terminal.shows(/\d s .*: waiting for sh -c /);
   t.match(
     await terminal.screen(),
-    /^(driven: warning: .*\n( {17}.*\n)*)+( +[\d.]+ s (?!.*waiting for).*\n( {18}(?!.*waiting for).*\n)*)+$/,
+    /^(driven: warning: .*\n( {17}.*\n)*)+( +[\d.]+ s (?!.*waiting for).*\n( {18}(?!.*waiting for).*\n| {2}journalctl -t driven\n)*)+$/,
   );
 });
 

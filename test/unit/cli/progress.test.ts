@@ -2,6 +2,7 @@ import { test } from 'tap';
 import { describePlan } from '../../../lib/cli/plan';
 import { ProgressReporter } from '../../../lib/cli/progress';
 import type { Terminal } from '../../../lib/cli/terminal';
+import { warning } from '../../../lib/findings/finding';
 import { StepPlan } from '../../../lib/runner/step';
 
 function fakeTerminal(changes: Partial<Terminal> = {}): Terminal & { text(): string } {
@@ -68,4 +69,13 @@ test('the text of a plan leaves out the unneeded steps', async (t) => {
   const findings = [StepPlan.unneeded('no disk'), StepPlan.done('it is there'), StepPlan.todo('copy')];
   const plan = findings.map((finding, index) => ({ id: '', title: `step ${index}`, finding }));
   t.equal(describePlan(plan), ' 1/2 step 1 [done] it is there\n 2/2 step 2 [to do]\n        copy\n');
+});
+
+test('the end of a run has the commands of what is left to do, and only names the other warnings', async (t) => {
+  const terminal = fakeTerminal();
+  const reporter = new ProgressReporter(terminal, () => {});
+  const left = warning('no backup', { command: 'dumpxCATdb' });
+  reporter.expectWarnings([warning('a shell is in the way', { command: 'cd /' }), left]);
+  reporter.repeatWarnings([left]);
+  t.match(terminal.text(), /warning: a shell is in the way\n.* warning: no backup\n.*\n +dumpxCATdb\n$/);
 });
