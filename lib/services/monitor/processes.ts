@@ -92,7 +92,7 @@ export function serviceProblem(
   if (processProblem) return processProblem(site, tftp, listening);
   const processes = units.map(unitProcesses);
   const idle = units.find((_unit, at) => processes[at]?.length === 0 && !(at === 0 && inKernel));
-  if (idle) return new Failure('service-down', `${idle === name ? '' : `${name}: `}unit ${idle} has no process`);
+  if (idle) return new Failure('service-down', `${name}${idle === name ? '' : `: unit ${idle}`} has no process`);
   const stopped = processes.flatMap((pids) => pids.slice(0, 1)).find(isSuspended);
   if (stopped !== undefined) {
     return new Failure('service-hung', `${name} hangs: its process ${stopped} is stopped (SIGSTOP)`);

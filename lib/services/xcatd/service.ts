@@ -61,7 +61,7 @@ function problemAmong(
   tftp: boolean,
   ports: ListeningPorts,
 ): Failure | undefined {
-  if (pids.length === 0) return new Failure('service-down', `unit ${xcatdUnit} has no process`);
+  if (pids.length === 0) return new Failure('service-down', `${xcatdUnit} has no process`);
   const processes = pids.map((pid) => ({ pid, title: commandLine(pid) }));
   const found = xcatdTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
   // The remaining processes are ending.

@@ -217,7 +217,7 @@ export const situations: readonly Situation[] = [
     'goconserver',
     'xcat-services',
     'service-degraded',
-    'unit goconserver has no process',
+    'goconserver has no process',
   ),
   {
     name: 'DRBD is synchronising the passive node',
