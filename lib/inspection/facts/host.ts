@@ -25,6 +25,7 @@ import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
 import { pendingRejection } from '../../services/actions/review-config';
+import { unreadableFiles } from '../../services/boot-access';
 import { catalogue } from '../../services/catalogue';
 import { notesOf } from '../../services/faults/notes';
 import { currentServices, serviceProblem } from '../../services/monitor/processes';
@@ -243,7 +244,7 @@ export async function serviceFacts() {
       const loss = serviceProblem(service, { ...known, site }, listening);
       const { down, unanswered, refusal, replaced } = notesOf(resource)[name] ?? {};
       const rejection = loss && down ? down : await pendingRejection(service, site, deadline, refusal);
-      const unserved = loss ? undefined : unanswered;
+      const unserved = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
       // Until a monitor has found the cause of a loss, both are shown.
       const problems = [down ? undefined : loss, rejection ?? unserved].flatMap((one) => one?.message ?? []);
       return { name, units, problem: problems.join('; ') || undefined, ...(replaced && { notice: replaced.message }) };
