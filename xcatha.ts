@@ -1,16 +1,16 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
-import { writeOut } from './lib/host/files/output';
+import { writeFully } from './lib/host/files/output';
 import { setSelfCommand } from './lib/host/programs/self';
 import { measuredLoad } from './lib/host/standstill';
 import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
-import { actionBudget, readEnvironment, runAction } from './lib/ocf/dispatch';
+import { actionBudgetMs, readEnvironment, runAction } from './lib/ocf/dispatch';
 import { attempt, messageOf, shortened } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { ReturnCode } from './lib/ocf/return-codes';
 import { maskKeys } from './lib/ocf/secrets';
-import { deferDegraded, withdrawDegraded } from './lib/pacemaker/deferred-degraded';
+import { publishDegraded, unpublishDegraded } from './lib/pacemaker/deferred-degraded';
 import { release } from './lib/release';
 
 /**
@@ -43,7 +43,7 @@ async function main(): Promise<number> {
       return (await import('./lib/cli/failover.js')).runFailover(args);
     default:
       if (args[0] === 'internal')
-        return (await import('./lib/daemons/roles.js')).runRole(args.slice(1), (text) => write(1, text));
+        return (await import('./lib/daemons/roles.js')).runInternalCommand(args.slice(1), (text) => write(1, text));
       if (args[0] === '--version') {
         write(1, `xcatha ${release}\n`);
         return 0;
@@ -58,7 +58,7 @@ async function main(): Promise<number> {
 async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']: readonly string[]): Promise<number> {
   const { instance: resource, node, interval, timeoutMs, exitReasonPrefix } = readEnvironment(action, process.env);
   // The work after the action may use half of the time between the action's budget and Pacemaker's timeout, if there is one.
-  const budget = actionBudget(action, timeoutMs, agent.definition.actions);
+  const budget = actionBudgetMs(action, timeoutMs, agent.definition.actions);
   const deadline = Deadline.in((budget + (timeoutMs ?? Infinity)) / 2 - performance.now());
   let reason = '';
   const shutdown = action === 'start' ? await import('./lib/host/programs/shutdown.js') : undefined;
@@ -81,8 +81,8 @@ async function runAgent<T extends ParameterTable>(agent: Agent<T>, [action = '']
   if (!isAnswer || resource === undefined || node === undefined) return code;
   const answered = { resource, node, interval };
   if (code === ReturnCode.degraded)
-    return (await deferDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
-  await withdrawDegraded(answered, deadline);
+    return (await publishDegraded(answered, reason, deadline)) ? ReturnCode.success : code;
+  await unpublishDegraded(answered, deadline);
   return code;
 }
 
@@ -118,7 +118,7 @@ function writeError(text: string): void {
 
 function write(descriptor: number, text: string): void {
   try {
-    writeOut(descriptor, text);
+    writeFully(descriptor, text);
   } catch {
     // The reader has gone or the disk is full. That must not change the action's result.
   }

@@ -1,4 +1,4 @@
-import { heldAddresses, isHeldAndUp } from '../lib/host/network/addresses';
+import { isOnActiveInterface, nicAddresses } from '../lib/host/network/addresses';
 import { interfaceProblem, kernelNic, linkState, splitAlias } from '../lib/host/network/interfaces';
 import { canonicalIp, ipProblem, sameNetwork } from '../lib/host/network/ip-address';
 import { startInBackground } from '../lib/host/programs/self';
@@ -94,21 +94,26 @@ async function readCluster(): Promise<[cib: Cib, self: string]> {
  * it in the level.
  */
 async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
-  const { whyRefuse } = await import('../lib/pacemaker/fencing/consent.js');
+  const { whyRefuseFencing } = await import('../lib/pacemaker/fencing/consent.js');
   const [cib, self] = await readCluster();
-  return whyRefuse(cib, { target, self, action, startedAt: isChildOfFencer() ? performance.timeOrigin : undefined });
+  return whyRefuseFencing(cib, {
+    target,
+    self,
+    action,
+    startedAt: isChildOfFencer() ? performance.timeOrigin : undefined,
+  });
 }
 
 async function objection(target: string, values: Values, log: Log): Promise<string | undefined> {
   const patience = { network: 25_000, rejoin: 5000, tie: values.tie_delay };
   // The default total is 50 s, 4 s for the BMC and 5 s for an earlier "on", within the 60 s that Pacemaker allows a device.
   const deadline = Deadline.in(2 * patience.tie + patience.network + patience.rejoin);
-  const reason = await reasonAgainst(await viewOf(target, values, deadline), patience, deadline, log);
+  const reason = await whyNotFence(await viewOf(target, values, deadline), patience, deadline, log);
   if (reason !== undefined) return `${target} is not fenced from here: ${reason}`;
   const skipped = isChildOfFencer() ? await whySkipLevel(target) : undefined;
   if (skipped !== undefined) return skipped;
-  const { settlePowerOn } = await import('../lib/pacemaker/fencing/power-on.js');
-  await settlePowerOn(target, Deadline.in(5000));
+  const { finishPendingPowerOn } = await import('../lib/pacemaker/fencing/power-on.js');
+  await finishPendingPowerOn(target, Deadline.in(5000));
   log.info(`${target} may be fenced`);
   return undefined;
 }
@@ -118,9 +123,9 @@ function powerOn(target: string): Promise<void> {
 }
 
 async function whySkipLevel(target: string): Promise<string | undefined> {
-  const { whySkipBmc } = await import('../lib/pacemaker/fencing/bmc.js');
+  const { whySkipBmcLevel } = await import('../lib/pacemaker/fencing/bmc.js');
   const [cib, self] = await readCluster();
-  return whySkipBmc(cib, target, self);
+  return whySkipBmcLevel(cib, target, self);
 }
 
 /**
@@ -128,7 +133,7 @@ async function whySkipLevel(target: string): Promise<string | undefined> {
  * (Pacemaker gives up after ten refusals, and retries only 15 minutes later), for the target to rejoin after that, and for the active node
  * to fence first.
  */
-export async function reasonAgainst(
+export async function whyNotFence(
   { isFencingPending: isDoomed, isMember, whyIsolated: whyCutOff, isServedElsewhere }: ClusterView,
   patience: Readonly<Record<'network' | 'rejoin' | 'tie', number>>,
   deadline: Deadline,
@@ -158,7 +163,7 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
   const ip = canonicalIp(values.ip);
   const nic = await interfaceFor(ip, values.nic, deadline);
   const { ping = [] } = values;
-  const hasAddress = () => isHeldAndUp(ip, undefined, undefined);
+  const hasAddress = () => isOnActiveInterface(ip, undefined, undefined);
   return {
     isFencingPending: async () =>
       hasAddress() && (await import('../lib/pacemaker/fencing/node-state.js')).isToBeFenced(),
@@ -167,8 +172,8 @@ async function viewOf(target: string, values: Values, deadline: Deadline): Promi
       // A missing interface proves nothing: it may have been renamed.
       if (linkState(nic) === 'down') return `interface ${nic} of this node has no link`;
       if (ping.length === 0) return undefined;
-      const { anyAnswersPing } = await import('../lib/host/network/neighbours.js');
-      return (await anyAnswersPing(ping)) ? undefined : `this node reaches none of ${ping.join(', ')}`;
+      const { isAnyPingable } = await import('../lib/host/network/neighbours.js');
+      return (await isAnyPingable(ping)) ? undefined : `this node reaches none of ${ping.join(', ')}`;
     },
     isServedElsewhere: async () => {
       if (hasAddress()) return false;
@@ -188,7 +193,7 @@ async function interfaceFor(ip: string, asked: string | undefined, deadline: Dea
 }
 
 async function nicOf(ip: string, deadline: Deadline): Promise<string> {
-  const held = await heldAddresses(deadline);
+  const held = await nicAddresses(deadline);
   const network = held.find((address) => sameNetwork(address.ip, ip, address.prefix));
   if (network) return network.nic;
   throw new Error(`no interface of this node is in the network of ${ip}: set the parameter nic`);

@@ -1,10 +1,10 @@
 import type { Database, DatabaseContext } from '../lib/database/database';
 import { unitProblem } from '../lib/host/programs/unit-files';
-import { ResourceMemory } from '../lib/host/run-state';
+import { PerResourceState } from '../lib/host/run-state';
 import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { Failure } from '../lib/ocf/failure';
-import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
+import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { requireSharedData } from '../lib/xcat/attached';
 import { cfglocFile, parseCfgloc, readCfgloc, requireUsable } from '../lib/xcat/cfgloc';
@@ -59,10 +59,10 @@ be present, belong to the shared data and be sound.`,
 };
 
 type Values = ParameterValues<typeof parameters>;
-type Known = KnownValues<typeof parameters>;
+type Known = StopParameters<typeof parameters>;
 
 /** Records that the resource is started on this node. Processes cannot show that: a server may die, and SQLite has none. */
-const memory = new ResourceMemory<{ readonly database: string }>('db', definition.name, { database: 'string' });
+const memory = new PerResourceState<{ readonly database: string }>('db', definition.name, { database: 'string' });
 
 const isStarted = (id: string): boolean => memory.recall(id) !== undefined;
 

@@ -1,24 +1,24 @@
 import { hasStalled, stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { type Problem, succeeds } from '../lib/ocf/failure';
-import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
+import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
 import { monitorServices } from '../lib/services/monitor/monitor';
 import { monitoredState } from '../lib/services/monitor/processes';
-import { recallRunning } from '../lib/services/running';
+import { readStartedServices } from '../lib/services/running';
 import {
-  exceptProblem,
-  needsNoXcatd,
-  requestedForAction,
+  exceptParameterProblem,
+  isNetworkService,
   serviceListProblem,
+  servicesForAction,
   servicesProblem,
 } from '../lib/services/selection';
 import { requireSharedData } from '../lib/xcat/attached';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
 /** The services that need neither xcatd nor its database. */
-const networkServices = serviceNames.filter((name) => needsNoXcatd({ name })).join(', ');
+const networkServices = serviceNames.filter((name) => isNetworkService({ name })).join(', ');
 
 const parameters = {
   services: {
@@ -33,7 +33,7 @@ const parameters = {
     reloadable: true,
     shortdesc: 'services that another resource runs',
     longdesc: `Services to leave to another resource, or not to run: service names, or the groups network (${networkServices}) and consoles. The management node has two resources of this agent: xcat-services with except=network, and xcat-network with except=xcatd,consoles.`,
-    check: exceptProblem,
+    check: exceptParameterProblem,
   },
   critical: {
     type: 'list',
@@ -100,7 +100,7 @@ service is left running, and restores the node's own entries and key.`,
 
 type Values = ParameterValues<typeof parameters>;
 
-const isStarted = (id: string): boolean => recallRunning(id) !== undefined;
+const isStarted = (id: string): boolean => readStartedServices(id) !== undefined;
 
 export const agent: Agent<typeof parameters> = {
   definition,
@@ -116,7 +116,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   await steps.finishStart(startup);
 }
 
-async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
+async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
   const steps = await import('../lib/services/actions/resource-stop.js');
   const shutdown = await steps.prepareStop(values, context);
   await steps.stopServices(shutdown, () => isDatabaseLost(values.database, context));
@@ -124,13 +124,13 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
 }
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
-  const state = recallRunning(context.instance);
-  const asked = requestedForAction(values, context, state?.asked);
+  const state = readStartedServices(context.instance);
+  const asked = servicesForAction(values, context, state?.asked);
   if (context.isProbe)
     await (await import('../lib/services/required/reports.js')).reportServices(state, asked, context);
   if (!state) return { code: ReturnCode.notRunning };
   const watch = {
-    expected: () => monitoredState(recallRunning(context.instance) ?? state, asked, values.database),
+    expected: () => monitoredState(readStartedServices(context.instance) ?? state, asked, values.database),
     asked,
     critical: values.critical,
     whyDatabaseWaits: () => whyDatabaseWaits(values.database, context),

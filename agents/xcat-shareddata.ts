@@ -4,25 +4,25 @@ import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/
 import type { Deadline } from '../lib/ocf/deadline';
 import { durationMs } from '../lib/ocf/duration';
 import { Failure } from '../lib/ocf/failure';
-import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
+import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
 import {
-  fullOutcome,
-  keepReserve,
-  leftOutOutcome,
-  pathsOutcome,
+  attachOutcome,
+  diskFullOutcome,
   probeWrite,
-  waitingOutcome,
+  refillReserve,
+  stalledStorageOutcome,
+  stillLocalPathOutcome,
 } from '../lib/shared-data/monitor';
-import { claimantFor, renewOwnership, requireOwnership } from '../lib/shared-data/owner';
+import { actionOwnerId, renewOwnership, requireOwnership } from '../lib/shared-data/owner';
 import {
-  type AttachedSet,
-  attachedBy,
-  attachedSets,
-  forgetAttached,
-  isStorageWaiting,
-  sharedStorageAnswers,
+  type AttachedData,
+  attachedDataSets,
+  clearAttachedDataSet,
+  dataSetOfResource,
+  hasPendingStorageRequest,
+  isStorageResponsive,
 } from '../lib/xcat/attached';
 import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/layout';
 
@@ -99,7 +99,7 @@ Stop detaches them and restores the local directories, even when the storage doe
 
 type Values = ParameterValues<typeof parameters>;
 
-const isStarted = (id: string): boolean => attachedBy(id) !== undefined;
+const isStarted = (id: string): boolean => dataSetOfResource(id) !== undefined;
 
 export const agent: Agent<typeof parameters> = {
   definition,
@@ -123,11 +123,11 @@ function ownerTimeoutProblem(text: string): string | undefined {
 async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/start.js');
   const { takeOwnership } = await import('../lib/shared-data/claim.js');
-  const { checkAttachable } = await import('../lib/host/storage/attaching.js');
-  const { logAssumptions } = await import('../lib/services/assumptions.js');
+  const { checkPathCanBeShared } = await import('../lib/host/storage/attaching.js');
+  const { logAssumedPlatform } = await import('../lib/services/assumptions.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
   const { withdrawFlushReport } = await import('../lib/shared-data/flush-report.js');
-  const { endXcatdOnOwnData } = await import('../lib/services/actions/stop-service.js');
+  const { stopXcatdOnLocalData } = await import('../lib/services/actions/stop-service.js');
   const { database } = values;
   const { deadline, log } = context;
   if (values.owner_timeout < shortOwnerTimeoutMs) {
@@ -137,18 +137,18 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   }
   const directory = trimSlash(values.directory);
   const configured = configuredAttachments(directory, values.links ?? standardPaths(database), values.shares);
-  logAssumptions(log);
-  const manifest = await steps.requireSet(directory, database, context);
+  logAssumedPlatform(log);
+  const manifest = await steps.requireDataSet(directory, database, context);
   const selection = await steps.selectPaths(directory, manifest, configured, deadline);
-  for (const attachment of selection.attachments) checkAttachable(attachment, values.attach);
+  for (const attachment of selection.attachments) checkPathCanBeShared(attachment, values.attach);
   await withdrawFlushReport(directory, deadline);
-  const me = { ...claimantFor(context.node), ...(context.isTrial && { bySetup: true as const }) };
+  const me = { ...actionOwnerId(context.node), ...(context.isTrial && { bySetup: true as const }) };
   // Some time is reserved for attaching.
   const space = await takeOwnership(directory, me, values.owner_timeout, deadline.reserving(10_000), log, database);
   const serverAccount = database === 'sqlite' ? undefined : serverKinds[database].account;
   await steps.prepareDiskSpace(directory, database, serverAccount, space, context);
   const stopLocalDaemons = async (by: Deadline): Promise<void> => {
-    await endXcatdOnOwnData(by, log);
+    await stopXcatdOnLocalData(by, log);
     await databaseFor(database).stop({ deadline: by, log, statementTimeoutMs: 0 });
   };
   await steps.recordAddedPaths(directory, manifest, selection.attachments, context);
@@ -156,21 +156,21 @@ async function start(values: Values, context: ActionContext): Promise<void> {
 }
 
 /** Needs only the local disk and the mount table. If the storage is unreachable, the owner record is left unchanged. */
-async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
+async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/stop.js');
   const { releaseDisk } = await import('../lib/shared-data/disk.js');
   const { deadline, log } = context;
-  const known = attachedBy(context.instance);
+  const known = dataSetOfResource(context.instance);
   const directory = known?.directory ?? (values.directory === undefined ? undefined : trimSlash(values.directory));
   if (directory === undefined) {
     const text = 'parameter directory is missing or invalid, and nothing was attached here';
     throw new Failure('bad-parameter', text);
   }
   // Detaching is forceful while a request waits, so a pause is waited out first.
-  if (isStorageWaiting()) await sharedStorageAnswers();
+  if (hasPendingStorageRequest()) await isStorageResponsive();
   if (known) await steps.importNewerContent(known, context);
   const attachments = [...(known?.attachments ?? []), ...(known?.adding ? [known.adding] : [])];
-  const others = attachedSets(context.instance);
+  const others = attachedDataSets(context.instance);
   const taken = [...attachments, ...others.flatMap((set) => set.attachments)];
   const configured = configuredAttachments(directory, values.links ?? standardPaths(values.database), values.shares);
   const all = [...attachments, ...configured.filter((own) => !taken.some((other) => other.path === own.path))];
@@ -180,14 +180,14 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
     await releaseDisk(directory, all, context);
     await steps.release(directory, values.database, known, context);
   }
-  forgetAttached(context.instance);
+  clearAttachedDataSet(context.instance);
 }
 
 /** The storage counts as busy if a write takes longer than this. */
 const busyMs = 5000;
 
 async function monitor(values: Values, context: ActionContext): Promise<Outcome> {
-  const set = attachedBy(context.instance);
+  const set = dataSetOfResource(context.instance);
   if (!set) {
     if (context.isProbe && context.node !== undefined && pacemakerRuns()) {
       const { publishFlushReport } = await import('../lib/shared-data/flush-report.js');
@@ -195,34 +195,35 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     }
     return { code: ReturnCode.notRunning };
   }
-  if (context.isProbe) await (await import('../lib/shared-data/start.js')).refuseAdoption(set.directory, context);
+  if (context.isProbe)
+    await (await import('../lib/shared-data/start.js')).refuseUnfinishedDataSet(set.directory, context);
   return examine(set, values, context).catch((error: unknown) =>
-    waitingOutcome(error, set.directory, context.deadline),
+    stalledStorageOutcome(error, set.directory, context.deadline),
   );
 }
 
 /** Reserved for finding out why the storage does not answer, ms. */
 const diagnosisMs = 3000;
 
-async function examine(set: AttachedSet, values: Values, action: ActionContext): Promise<Outcome> {
+async function examine(set: AttachedData, values: Values, action: ActionContext): Promise<Outcome> {
   const context = {
     ...action,
     deadline: action.deadline.reserving(Math.min(diagnosisMs, action.deadline.remaining() / 2)),
   };
-  const me = claimantFor(context.node);
+  const me = actionOwnerId(context.node);
   // A child process renews the owner record while this one checks the paths. Problems with the paths are reported first.
   const renewal = renewOwnership(set.directory, me, context.deadline);
   const began = performance.now();
-  const [paths, renewed] = await Promise.allSettled([pathsOutcome(set, context.depth), renewal]);
+  const [paths, renewed] = await Promise.allSettled([attachOutcome(set, context.depth), renewal]);
   if (paths.status === 'rejected') throw paths.reason;
   // On a copy-on-write file system, such as that of a filer with snapshots, even renewing the record needs free space.
-  if (renewed.status === 'rejected') return fullOutcome(renewed.reason);
-  const outcome = paths.value.reason ? paths.value : (leftOutOutcome(set, values.shares) ?? paths.value);
+  if (renewed.status === 'rejected') return diskFullOutcome(renewed.reason);
+  const outcome = paths.value.reason ? paths.value : (stillLocalPathOutcome(set, values.shares) ?? paths.value);
   if (context.depth < 10) return outcome;
   await requireOwnership(set.directory, me, context.deadline);
   // If the storage is busy, skip the remaining writes: they would be as slow as the first, and exceed the timeout.
   if (performance.now() - began > busyMs) return outcome;
   const full = await probeWrite(set.directory, context.deadline);
   if (performance.now() - began > busyMs) return full ?? outcome;
-  return (await keepReserve(set, values.database, context.deadline)) ?? full ?? outcome;
+  return (await refillReserve(set, values.database, context.deadline)) ?? full ?? outcome;
 }

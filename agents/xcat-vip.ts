@@ -1,13 +1,13 @@
 import { hostNameProblem } from '../lib/host/names/hostname';
-import { ownNameOf } from '../lib/host/names/name-service';
+import { shortNameOfAddress } from '../lib/host/names/name-service';
 import { interfaceProblem } from '../lib/host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ip-address';
 import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { attempt, Failure } from '../lib/ocf/failure';
-import type { KnownValues, ParameterTable, ParameterValues } from '../lib/ocf/parameters';
+import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { addressConflict, addressProblem, expectedNic, nameDrift } from '../lib/vip/monitor';
+import { addressConflict, addressProblem, changedNamesOutcome, expectedNic } from '../lib/vip/monitor';
 import { vipState } from '../lib/vip/state';
 
 const parameters = {
@@ -148,8 +148,8 @@ function validate({ ip, cidr_netmask: netmask }: Values): string | undefined {
 
 async function start(values: Values, context: ActionContext): Promise<void> {
   const { planAddress, bringUpAddress, applyNames } = await import('../lib/vip/start.js');
-  const { holdClients, correctUdpReplies } = await import('../lib/vip/packet-rules.js');
-  const { holdUntilExported } = await import('../lib/services/nfs/block-clients.js');
+  const { dropPortRefusals, correctUdpReplies } = await import('../lib/vip/packet-rules.js');
+  const { blockUntilExported } = await import('../lib/services/nfs/block-clients.js');
   const { stopStrayXcatd } = await import('../lib/services/actions/stop-service.js');
   const ip = canonicalIp(values.ip);
   const earlier = vipState.recall(context.instance);
@@ -157,8 +157,8 @@ async function start(values: Values, context: ActionContext): Promise<void> {
   const plan = await planAddress(ip, values, context);
   await stopStrayXcatd(context);
   await Promise.all([
-    holdClients([plan.state], context),
-    holdUntilExported(ip, context),
+    dropPortRefusals([plan.state], context),
+    blockUntilExported(ip, context),
     correctUdpReplies(ip, context),
   ]);
   await bringUpAddress(plan, values, context);
@@ -169,7 +169,7 @@ async function start(values: Values, context: ActionContext): Promise<void> {
  * Restores name resolution first, and only logs a failure there. Then removes the address and verifies that, because two nodes must never
  * have it.
  */
-async function stop(values: KnownValues<typeof parameters>, context: ActionContext): Promise<void> {
+async function stop(values: StopParameters<typeof parameters>, context: ActionContext): Promise<void> {
   const { restoreNames, resetConnections, takeDownAddress } = await import('../lib/vip/stop.js');
   const { removeRules } = await import('../lib/vip/packet-rules.js');
   const { releaseNfsClients } = await import('../lib/services/nfs/block-clients.js');
@@ -181,7 +181,7 @@ async function stop(values: KnownValues<typeof parameters>, context: ActionConte
     throw new Failure('bad-parameter', text);
   }
   const hostname =
-    state?.hostname ?? (values.set_hostname ? (values.hostname ?? attempt(() => ownNameOf(ip))) : undefined);
+    state?.hostname ?? (values.set_hostname ? (values.hostname ?? attempt(() => shortNameOfAddress(ip))) : undefined);
   // The last seconds are reserved for the address.
   const early = { ...context, deadline: context.deadline.reserving(5000) };
   vipState.leave(context.instance);
@@ -204,6 +204,6 @@ async function monitor(values: Values, context: ActionContext): Promise<Outcome>
     (await addressProblem(expected, values.check_link, context)) ??
     (await addressConflict(expected, state, context)) ??
     // Checked last, because this problem may persist and would hide the others.
-    (state && nameDrift({ ...state, nameserver: values.set_nameserver }, context));
+    (state && changedNamesOutcome({ ...state, nameserver: values.set_nameserver }, context));
   return problem ?? { code: ReturnCode.success };
 }

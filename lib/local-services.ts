@@ -9,7 +9,14 @@ import { writersOf } from './host/programs/writers';
 import { Deadline } from './ocf/deadline';
 import { noLog } from './ocf/log';
 import { startService } from './services/actions/start-service';
-import { belongsToRole, catalogue, roleUnits, type ServiceName, serviceNames, unitsOf } from './services/catalogue';
+import {
+  catalogue,
+  isClusterManaged,
+  managedUnits,
+  type ServiceName,
+  serviceNames,
+  unitsOf,
+} from './services/catalogue';
 import { siteConfigurations } from './services/data/site-configuration';
 import { engineOf } from './xcat/cfgloc';
 import { databaseInUse, type SiteTable } from './xcat/client';
@@ -24,7 +31,7 @@ const databaseLimitMs = 600_000;
 
 /** The services that hold xCAT's data open. The NFS server also serves this node's own exports, and has no process to wait for. */
 function servicesWithData(): ServiceName[] {
-  return serviceNames.filter((name) => name !== 'nfs' && belongsToRole(name));
+  return serviceNames.filter((name) => name !== 'nfs' && isClusterManaged(name));
 }
 
 /** DNS, DHCP, TFTP and HTTP, which need neither xcatd nor its database. */
@@ -33,7 +40,7 @@ export function networkServices(): ServiceName[] {
 }
 
 /** The network services that have a file open for writing in these paths, or keep zones, leases or uploads there. */
-export function writingServices(paths: readonly string[], site: SiteTable): ServiceName[] {
+export function servicesWritingTo(paths: readonly string[], site: SiteTable): ServiceName[] {
   const overlaps = (directory: string) => isBelow(directory, paths) || paths.some((path) => isBelow(path, [directory]));
   const isDirectory = (path: string) => statSync(path, { throwIfNoEntry: false })?.isDirectory();
   // The places are the files that a server reads, and the directories that it writes to.
@@ -58,14 +65,14 @@ export function runningServices(database: DatabaseEngine): string[] {
 }
 
 /** Units that any node may run and that do not run now: the management node starts them, and its stop leaves them running. */
-export function idleUnits(): string[] {
+export function stoppedHostUnits(): string[] {
   const everywhere = serviceNames.filter((name) => catalogue[name].supervisor === 'node');
   return everywhere.flatMap(unitsOf).filter((unit) => !runs(unit));
 }
 
 /** All units that would bring the management node up at boot. */
 export function bootUnits(database: DatabaseEngine): string[] {
-  return [...databaseFor(database).bootUnits(), ...roleUnits()];
+  return [...databaseFor(database).bootUnits(), ...managedUnits()];
 }
 
 /**

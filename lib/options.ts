@@ -1,12 +1,12 @@
 import { formats } from './cluster/configuration/render';
 import type { FileSystemRequest } from './cluster/configuration/storage';
-import { fenceForm } from './cluster/fencing/request';
-import type { Retired } from './cluster/state/retired';
+import { fenceOptionSyntax } from './cluster/fencing/request';
+import type { RetiredItems } from './cluster/state/retired';
 import { absolutePathProblem, trimSlash } from './host/files/paths';
 import { hostNameProblem } from './host/names/hostname';
 import { interfaceProblem } from './host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from './host/network/ip-address';
-import { virtualAddressForm } from './host/network/virtual-address';
+import { virtualAddressSyntax } from './host/network/virtual-address';
 import type { AttachMode } from './host/storage/attachment';
 import { durationMs } from './ocf/duration';
 import { wordsOf } from './ocf/parameters';
@@ -146,8 +146,8 @@ export const optionTable = {
   },
   extraVips: {
     flags: '--extra-vip <specification>',
-    setup: `a further virtual IPv4 or IPv6 address, such as one in the BMC network: ${virtualAddressForm}; may be repeated, and added to a running pair`,
-    generate: `a further virtual address: ${virtualAddressForm}`,
+    setup: `a further virtual IPv4 or IPv6 address, such as one in the BMC network: ${virtualAddressSyntax}; may be repeated, and added to a running pair`,
+    generate: `a further virtual address: ${virtualAddressSyntax}`,
     retire:
       "a further virtual address: stop it, and take it out of xCAT's tables, boot files, DHCP and DNS (repeatable)",
     repeats: true,
@@ -279,8 +279,8 @@ export const optionTable = {
   // Not parsed here, so that secrets stay in their files.
   fences: {
     flags: '--fence <device>',
-    setup: `a fencing device to register, for one node or for all: ${fenceForm}; pass a secret as key=@/file (repeatable)`,
-    generate: `a fencing device for a node: ${fenceForm}`,
+    setup: `a fencing device to register, for one node or for all: ${fenceOptionSyntax}; pass a secret as key=@/file (repeatable)`,
+    generate: `a fencing device for a node: ${fenceOptionSyntax}`,
     repeats: true,
     remembered: true,
   },
@@ -417,7 +417,7 @@ export interface SetupOptions extends Options {
   /** Set by `xcatha-setup restore`: where the data comes from. */
   readonly restore?: RestoreRequest;
   /** Set by `xcatha-setup retire`, which shares the journal. */
-  readonly retire?: Retired;
+  readonly retire?: RetiredItems;
   /** Set if this run changes the main virtual address or its name: what they were. */
   readonly former?: NodeRecord['former'];
 }

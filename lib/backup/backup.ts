@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { shareddata } from '../cluster/configuration/resources';
 import { isStarted } from '../cluster/state/situation';
-import { provisionFor } from '../database/provisions';
+import { provisionerFor } from '../database/provisions';
 import { features } from '../features/features';
 import { isProblem } from '../findings/finding';
 import { withLock } from '../host/lock';
@@ -11,7 +11,7 @@ import { type Fact, requiredValue, valueIfKnown } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Settings } from '../inspection/facts/settings';
 import { databaseTool, tar, toolFacts } from '../inspection/facts/tools';
-import { siteQuestions } from '../inspection/questions';
+import { factQueries } from '../inspection/questions';
 import { toolFinding } from '../inspection/rules/host';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
@@ -22,14 +22,14 @@ import type { StepIo } from '../runner/step';
 import { optionTextsOf } from '../setup/read-options';
 import { recordedOptions } from '../setup/resolve-options';
 import { readOwner } from '../shared-data/owner';
-import { attachedSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached';
 import { standardPaths } from '../xcat/layout';
 import { lastBackupFile } from '../xcat/records/last-backup';
 import { isSetUp } from '../xcat/records/local-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { saveContents } from './contents';
 import { beginBackup, deleteOldBackups, discardPartial, examineDestination, finishBackup } from './destination';
-import { type BackupIndex, backupName, type LeftOut, sealBackup } from './format';
+import { type BackupIndex, backupName, type ExcludedPath, writeIndexAndChecksums } from './format';
 import type { BackupJob } from './site-files';
 
 const lookMs = 60_000;
@@ -46,11 +46,11 @@ export interface BackupRequest {
 
 interface Written {
   readonly path: string;
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly ExcludedPath[];
 }
 
 type BackupIo = Omit<StepIo, 'progress'>;
-type Site = ReturnType<typeof siteQuestions>;
+type Site = ReturnType<typeof factQueries>;
 
 /**
  * Backs up the management node if it runs here, and returns the path of the backup. On a passive node, returns the name of the active node.
@@ -58,8 +58,8 @@ type Site = ReturnType<typeof siteQuestions>;
  */
 export async function backUp(request: BackupRequest, running: BackupIo): Promise<Written | { activeOn: string }> {
   if (!isSetUp()) throw new Refusal(['this node is not set up, so there is no management node to back up']);
-  const site = siteQuestions(Deadline.in(lookMs));
-  const directory = attachedSet()?.directory;
+  const site = factQueries(Deadline.in(lookMs));
+  const directory = usedDataSet()?.directory;
   if (directory === undefined) return { activeOn: otherActiveNode(await site.cluster()) };
   examineDestination(request.destination, directory, running.warn);
   // The tools that write the files inherit the umask.
@@ -92,14 +92,14 @@ async function backUpHere(request: BackupRequest, directory: string, site: Site,
   try {
     contents = await saveWhileActive({ ...running, directory, manifest, target, withInstall });
     if (cib) writeFileSync(join(target, 'cib.xml'), cib.text);
-    await sealBackup(target, { created, ...about, ...contents }, running.stop);
+    await writeIndexAndChecksums(target, { created, ...about, ...contents }, running.stop);
     await finishBackup(target, path);
   } catch (error) {
     discardPartial(target);
     throw new Error(`no backup was made: ${running.stop.aborted ? 'interrupted' : messageOf(error)}`);
   }
   try {
-    if (attachedSet()) await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(lookMs));
+    if (usedDataSet()) await lastBackupFile(directory).write({ created, node: about.node, path }, Deadline.in(lookMs));
     if (keep !== undefined) deleteOldBackups(path, keep);
   } catch (error) {
     running.warn(`the backup is complete, but: ${messageOf(error)}`);
@@ -122,8 +122,8 @@ async function describe(directory: string, site: Site) {
     ...{ node: owner.node, set, database, records },
     shares: paths.filter((path) => !standardPaths(database).includes(path)),
     versions: requiredValue(await site.versions()),
-    serverUnit: (await provisionFor(database)?.before(Deadline.in(lookMs)))?.unit,
-    options: optionsOfPair(settings, record, cib),
+    serverUnit: (await provisionerFor(database)?.before(Deadline.in(lookMs)))?.unit,
+    options: setupOptionsForRestore(settings, record, cib),
   };
   return { manifest, about, cib };
 }
@@ -135,12 +135,12 @@ async function describe(directory: string, site: Site) {
 async function saveWhileActive(saving: BackupJob) {
   const heldClaim = async () => {
     const owner = await readOwner(saving.directory, Deadline.in(lookMs));
-    return owner?.state === 'held' && attachedSet() ? owner.claim : undefined;
+    return owner?.state === 'held' && usedDataSet() ? owner.claim : undefined;
   };
   const moved = new Error('the management node was stopped or moved meanwhile');
   const claim = await heldClaim();
   const detached = new AbortController();
-  const timer = setInterval(() => attachedSet() ?? detached.abort(), watchMs);
+  const timer = setInterval(() => usedDataSet() ?? detached.abort(), watchMs);
   try {
     const result = await saveContents({ ...saving, stop: AbortSignal.any([saving.stop, detached.signal]) });
     if (claim === undefined || claim !== (await heldClaim())) throw moved;
@@ -156,7 +156,7 @@ async function saveWhileActive(saving: BackupJob) {
  * Returns the options that would set the pair up on new hosts. Fencing is omitted, because the old devices may control other machines by
  * then.
  */
-export function optionsOfPair(settings: Settings, record: NodeRecord, cib: Cib | undefined): OptionTexts {
+export function setupOptionsForRestore(settings: Settings, record: NodeRecord, cib: Cib | undefined): OptionTexts {
   const { directory, ip, database, attach } = settings;
   const { nic, filesystem, tuneCluster } = record;
   const ofFeatures: OptionTexts = Object.assign(

@@ -7,7 +7,7 @@ import { outermostPaths } from '../host/files/paths';
 import { run } from '../host/programs/run';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
-import { roleStateDirectory, roleStateIn } from '../role-state/role-state';
+import { savedStateDirectory, savedStateIn } from '../role-state/role-state';
 import { readSavedSite } from '../role-state/saved-site';
 import { sharedServiceDirectories } from '../services/data/directories';
 import { named } from '../services/dns/named';
@@ -29,7 +29,7 @@ const lookMs = 60_000;
 const tableMs = 300_000;
 const filePasses = 3;
 const zonePasses = 10;
-const roleState = roleStateDirectory('/');
+const savedState = savedStateDirectory('/');
 
 /** Assigns the paths of a data set and the directories of its `services` to archives. A database server's data directory goes into none. */
 export function pathsByArchive(
@@ -55,17 +55,17 @@ export function pathsByArchive(
 export async function saveContents(saving: BackupJob): Promise<Pick<BackupIndex, 'trees' | 'siteFiles'>> {
   const { directory, manifest, withInstall, say } = saving;
   const deadline = Deadline.in(lookMs);
-  const site = await readSavedSite(roleStateIn(directory, deadline));
+  const site = await readSavedSite(savedStateIn(directory, deadline));
   const services = await sharedServiceDirectories(directory, deadline);
   const sorted = pathsByArchive(manifest, services, site);
   const { 'dns.tar': dns, 'shares.tar': shares, 'install.tar': install } = sorted;
-  const hasRoleState = await existsOnStorage(directory, directory + roleState);
-  const own = [...sorted['xcat.tar'], ...(hasRoleState ? [roleState] : [])];
+  const hasRoleState = await existsOnStorage(directory, directory + savedState);
+  const own = [...sorted['xcat.tar'], ...(hasRoleState ? [savedState] : [])];
   const isSqlite = manifest.database === 'sqlite';
 
   await saveDatabase(saving);
   const tables = isSqlite ? ['', '-*'].map((end) => `${configurationDirectory}/*.sqlite${end}`) : [];
-  const excluded = [...tables, `${roleState}/*connections*`];
+  const excluded = [...tables, `${savedState}/*connections*`];
   // makedhcp and dhcpd replace their files, so retry if something changed. Leases may be appended at any time, so the last pass is accepted
   // anyway.
   for (let count = 0; count < filePasses; count++)

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { writeJsonSync } from 'fs-extra';
 import { sha256 } from '../host/files/archive';
-import { jsonValue, withFields } from '../host/files/json';
+import { ifValid, jsonValue } from '../host/files/json';
 import { filesIn } from '../host/files/local-file';
 import { textLines } from '../host/files/text-file';
 import { bytesText } from '../host/storage/directory';
@@ -25,7 +25,7 @@ export type TreeArchive = 'xcat.tar' | 'sqlite.tar' | 'dns.tar' | 'shares.tar' |
 export type FileArchive = 'boot.tar' | 'server.tar' | 'local.tar';
 
 /** A path that xCAT uses and that is not in the backup. */
-export interface LeftOut {
+export interface ExcludedPath {
   readonly path: string;
   /** What it is, or why it is not saved. */
   readonly reason: string;
@@ -43,7 +43,7 @@ export interface SiteFiles {
   readonly local: readonly string[];
   /** For each user whose .xcat is in `local`, the home directory. */
   readonly homes: Readonly<Record<string, string>>;
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly ExcludedPath[];
   /** The files that xCAT needs and that the backup lacks. Earlier releases did not record them. */
   readonly needed?: readonly MissingFile[] | undefined;
 }
@@ -88,7 +88,7 @@ export function isBackup(directory: string): boolean {
 }
 
 /** Adds the index and the checksums to the files in a directory. @throws Error. */
-export async function sealBackup(
+export async function writeIndexAndChecksums(
   directory: string,
   about: Omit<BackupIndex, 'format' | 'files'>,
   stop: AbortSignal,
@@ -105,7 +105,7 @@ export function readIndex(directory: string): BackupIndex {
   const value = jsonValue(readPart(directory, indexName)) as Partial<BackupIndex> | undefined;
   if (Number(value?.format) > format)
     throw new Error(`it has format ${value?.format}, written by a newer release: upgrade xcatha on this node`);
-  const index = withFields<BackupIndex>(value, {
+  const index = ifValid<BackupIndex>(value, {
     ...{ format: 'number', created: 'string', node: 'string', set: 'string', database: 'string' },
     ...{ versions: 'object', options: 'object', records: 'list', shares: 'list', trees: 'object', files: 'list' },
   } as const);
@@ -137,7 +137,7 @@ function readPart(directory: string, name: string): string {
 }
 
 /** Returns `PATH: REASON, SIZE` for each item that was left out. The files of an image are grouped under their directory. */
-export function leftOutTexts(leftOut: readonly LeftOut[]): string[] {
+export function excludedPathTexts(leftOut: readonly ExcludedPath[]): string[] {
   const groups = groupedBy(
     leftOut,
     ({ path, reason }) => `${reason.startsWith('image ') ? dirname(path) : path}: ${reason}`,
@@ -148,11 +148,11 @@ export function leftOutTexts(leftOut: readonly LeftOut[]): string[] {
 }
 
 /** Returns the lines that `backup` prints about what it left out. */
-export function leftOutLines(leftOut: readonly LeftOut[]): string[] {
-  const lines = leftOutTexts(leftOut).map((text) => `left out: ${text}`);
+export function excludedPathLines(leftOut: readonly ExcludedPath[]): string[] {
+  const lines = excludedPathTexts(leftOut).map((text) => `left out: ${text}`);
   return lines.length > 1 ? [...lines, `left out: ${bytesText(totalBytes(leftOut))} in total`] : lines;
 }
 
-function totalBytes(leftOut: readonly LeftOut[]): number {
+function totalBytes(leftOut: readonly ExcludedPath[]): number {
   return leftOut.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
 }

@@ -1,13 +1,13 @@
 import { realpathSync } from 'node:fs';
 import { findPaths } from '../host/files/find';
-import { isSkipped, realPath } from '../host/files/path-lookup';
-import { isBelow, isThere, linkTarget, outermostPaths } from '../host/files/paths';
+import { leadsIntoAny, realPath } from '../host/files/path-lookup';
+import { entryExists, isBelow, linkTarget, outermostPaths } from '../host/files/paths';
 import { hostPaths } from '../inspection/rules/shareable-paths';
 import { attempt } from '../ocf/failure';
 import { reproducibleFiles } from '../xcat/files/images';
-import { namedFiles } from '../xcat/files/includes';
+import { referencedFiles } from '../xcat/files/includes';
 import type { TableRows } from '../xcat/references/rows';
-import type { LeftOut } from './format';
+import type { ExcludedPath } from './format';
 
 // Selects which of the site's own files are saved. Paths are as xCAT sees them, with links resolved: /install, for example, rather than its
 // location in the shared directory.
@@ -50,7 +50,7 @@ export async function selectFiles(tables: TableRows, others: readonly string[], 
   };
   const resolved = (path: string, links: string[] = []) => {
     const real = attempt(() => realPath(path, '/', foreign, links));
-    return real !== undefined && attempt(() => isThere(real)) ? asSeen(real) : undefined;
+    return real !== undefined && attempt(() => entryExists(real)) ? asSeen(real) : undefined;
   };
 
   const made = new Map<string, string>();
@@ -75,7 +75,7 @@ export async function selectFiles(tables: TableRows, others: readonly string[], 
     for (const link of links.map(asSeen))
       if (!isBelow(link, shared) && !isBelow(layout.directory, [link])) local.add(link);
     if (real === undefined) {
-      if (isSkipped(path, foreign) && !isSystemLink(links.at(-1))) unsaved.set(asSeen(path), elsewhere);
+      if (leadsIntoAny(path, foreign) && !isSystemLink(links.at(-1))) unsaved.set(asSeen(path), elsewhere);
       return [];
     }
     const isInLeftOut = isBelow(real, leftOut);
@@ -91,7 +91,7 @@ export async function selectFiles(tables: TableRows, others: readonly string[], 
     return [real];
   };
 
-  const { files, unread } = namedFiles(tables, foreign);
+  const { files, unread } = referencedFiles(tables, foreign);
   let trees = [
     ...install,
     ...files.flatMap(({ path, kind }) => add(path, kind !== 'packages')),
@@ -114,7 +114,7 @@ export async function selectFiles(tables: TableRows, others: readonly string[], 
       .filter((path) => !inShare(path)),
     reproducible: leftOut
       .filter((path) => !inShare(path))
-      .map((path): LeftOut => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
+      .map((path): ExcludedPath => ({ path, reason: made.get(path) ?? '', isReproducible: true })),
     /** Referenced paths that are not saved for some other reason. */
     unsaved: outermostPaths(unsaved.keys())
       .sort()

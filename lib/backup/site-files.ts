@@ -1,9 +1,9 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { archiveMs, pack } from '../host/files/archive';
+import { pack, tarTimeoutMs } from '../host/files/archive';
 import { findPaths } from '../host/files/find';
 import { isBelow, parentsOf } from '../host/files/paths';
-import { isGarbled } from '../host/files/text-file';
+import { hasInvalidBytes } from '../host/files/text-file';
 import { treeSize } from '../host/storage/directory';
 import { literalPattern } from '../host/storage/submounts';
 import { Deadline } from '../ocf/deadline';
@@ -11,11 +11,11 @@ import { messageOf } from '../ocf/failure';
 import type { StepIo } from '../runner/step';
 import { ownWebConfiguration } from '../services/web-configuration';
 import { type MissingFile, neededFiles } from '../xcat/files/missing';
-import { foreignMounts } from '../xcat/files/table-files';
+import { unrelatedMounts } from '../xcat/files/table-files';
 import { credentialHomes } from '../xcat/files/users';
 import type { Manifest } from '../xcat/records/manifest';
 import type { TableRows } from '../xcat/references/rows';
-import type { LeftOut, SiteFiles } from './format';
+import type { ExcludedPath, SiteFiles } from './format';
 import { type DataLayout, type FileSelection, selectFiles, storedPath } from './selection';
 
 const webServerMs = 60_000;
@@ -38,7 +38,12 @@ export async function saveSiteFiles(
   saving: BackupJob,
 ): Promise<SiteFiles> {
   const { directory, target, withInstall, warn, stop } = saving;
-  const layout = { ...paths, directory, foreign: foreignMounts(directory), destination: realpathSync(dirname(target)) };
+  const layout = {
+    ...paths,
+    directory,
+    foreign: unrelatedMounts(directory),
+    destination: realpathSync(dirname(target)),
+  };
   const homes = await credentialHomes(tables, layout.foreign, warn);
   const credentials = Object.values(homes).map((home) => join(home, '.xcat'));
   const web = await ownWebConfiguration(Deadline.in(webServerMs)).catch((error: unknown) => {
@@ -51,19 +56,19 @@ export async function saveSiteFiles(
   const trees = withInstall ? [] : layout.install;
   if (trees.length > 0) await saveInstall(selection, layout, saving);
   const local = await saveLocal(selection, layout, saving);
-  const isLeftOut = ({ path }: LeftOut) => !withInstall || !isBelow(path, layout.install);
-  const measured: LeftOut[] = [];
+  const isLeftOut = ({ path }: ExcludedPath) => !withInstall || !isBelow(path, layout.install);
+  const measured: ExcludedPath[] = [];
   for (const one of selection.reproducible.filter(isLeftOut)) {
     stop.throwIfAborted();
     // du fails while genimage is writing there.
-    const size = await treeSize(storedPath(one.path, layout), Deadline.in(archiveMs)).catch(() => undefined);
+    const size = await treeSize(storedPath(one.path, layout), Deadline.in(tarTimeoutMs)).catch(() => undefined);
     measured.push({ ...one, ...(size && { bytes: size.bytes }) });
   }
   const leftOut = [...measured, ...selection.unsaved];
   const unsaved = leftOut.map(({ path }) => path);
   const isLacking = ({ path }: MissingFile) =>
     !existsSync(path) || (isBelow(path, unsaved) && !isBelow(path, selection.exceptions));
-  const needed = await neededFiles(tables, directory, Deadline.in(archiveMs)).catch(() => undefined);
+  const needed = await neededFiles(tables, directory, Deadline.in(tarTimeoutMs)).catch(() => undefined);
   return { trees, local, homes, leftOut, needed: needed?.filter(isLacking) };
 }
 
@@ -71,7 +76,7 @@ async function saveInstall(selection: FileSelection, { install }: DataLayout, sa
   const { directory, target, say, stop } = saving;
   const exceptions = selection.exceptions.filter((path) => isBelow(path, install)).map((path) => directory + path);
   const entries = (await findPaths(exceptions, {}, stop)).map((place) => place.slice(directory.length));
-  const inside = (list: readonly LeftOut[]) =>
+  const inside = (list: readonly ExcludedPath[]) =>
     list.filter(({ path }) => isBelow(path, install)).map(({ path }) => literalPattern(path));
   // A mount point, or a link to one, is itself saved.
   const excluded = [...inside(selection.reproducible), ...inside(selection.unsaved).map((path) => `${path}/*`)];
@@ -95,7 +100,7 @@ async function saveLocal(
     ...(await findPaths(selection.local, { pruned }, stop)),
     ...(await findPaths(exceptions, { pruned: foreign }, stop)),
   ]);
-  for (const path of entries) if (isGarbled(path)) warn(`not saved, because its name is not UTF-8: ${path}`);
+  for (const path of entries) if (hasInvalidBytes(path)) warn(`not saved, because its name is not UTF-8: ${path}`);
   // tar restores a directory's owner and mode when it leaves that directory, so each must be followed directly by all of its contents.
   const sorted = [...entries]
     .map((path) => path.replaceAll('/', '\0'))

@@ -1,5 +1,5 @@
 import { groupId } from '../cluster/configuration/model';
-import type { Situation } from '../cluster/state/situation';
+import type { ClusterStatus } from '../cluster/state/situation';
 import { type Finding, mergeFindings, ok, problem } from '../findings/finding';
 import { addressesOfName } from '../host/names/name-service';
 import { sameIp } from '../host/network/ip-address';
@@ -22,15 +22,15 @@ import type { CheckFacts } from './inspect';
  * passing its successor only the facts about that subject. lib/cli/compat.ts maps the old ids to them.
  */
 
-export type FormerCheck = (facts: CheckFacts, successor: Check<CheckFacts>['judge']) => Finding;
+export type LegacyCheck = (facts: CheckFacts, successor: Check<CheckFacts>['judge']) => Finding;
 
 /** The half of a check that applies to the passive node. */
-export const onPassiveNode: FormerCheck = (facts, successor) => {
+export const onPassiveNode: LegacyCheck = (facts, successor) => {
   if (isActive(facts)) throw new NotApplicable('this node is the management node');
   return successor(facts);
 };
 
-export const quorum: FormerCheck = (facts) => {
+export const quorum: LegacyCheck = (facts) => {
   const cluster = clusterOrSkip(facts);
   const obstacle = groupObstacles(cluster).find(({ id }) => id === 'no-quorum');
   if (obstacle) return obstacle;
@@ -38,9 +38,9 @@ export const quorum: FormerCheck = (facts) => {
   return problem('no quorum, which no-quorum-policy ignores', 'bring the other nodes back: corosync-quorumtool');
 };
 
-export const standby: FormerCheck = (facts) => mergeFindings(ok('no node is in standby'), ...nodesIn('standby', facts));
+export const standby: LegacyCheck = (facts) => mergeFindings(ok('no node is in standby'), ...nodesIn('standby', facts));
 
-export const maintenance: FormerCheck = (facts) => {
+export const maintenance: LegacyCheck = (facts) => {
   const cluster = clusterOrSkip(facts);
   const mode = cluster.situation.maintenanceMode && groupObstacles(cluster).find(({ id }) => id === 'group-unmanaged');
   return mergeFindings(ok('neither the cluster nor a node is in maintenance'), mode, ...nodesIn('maintenance', facts));
@@ -52,7 +52,7 @@ function nodesIn(mode: 'standby' | 'maintenance', facts: CheckFacts): Finding[] 
   return nodes.flatMap((node) => nodeFinding(node.name, { ...node, ...inModeOnly }) ?? []);
 }
 
-export const groupManaged: FormerCheck = (facts) => {
+export const groupManaged: LegacyCheck = (facts) => {
   const { cib, situation } = registeredCluster(facts);
   const isSetUnmanaged = (id: string) => {
     const meta = metaOf(findResource(cib, id));
@@ -69,33 +69,33 @@ export const groupManaged: FormerCheck = (facts) => {
   return mergeFindings(ok('nothing is stopped or unmanaged'), ...findings);
 };
 
-export const fencingDevices: FormerCheck = (facts, successor) => {
+export const fencingDevices: LegacyCheck = (facts, successor) => {
   const { cib } = clusterOrSkip(facts);
   const hasDevice = readFencing(cib).devices.some(({ kind }) => kind !== 'arbiter');
   if (!fencingState(cib).enabled || !hasDevice) throw new NotApplicable('there is no fencing device');
   return successor(withSituation(facts, { fencing: [] }));
 };
 
-export const fencingHistory: FormerCheck = (facts, successor) => successor(withSituation(facts, { failures: [] }));
+export const fencingHistory: LegacyCheck = (facts, successor) => successor(withSituation(facts, { failures: [] }));
 
-function withSituation(facts: CheckFacts, changes: Partial<Situation>): CheckFacts {
+function withSituation(facts: CheckFacts, changes: Partial<ClusterStatus>): CheckFacts {
   const cluster = clusterOrSkip(facts);
   return { ...facts, cluster: { known: { ...cluster, situation: { ...cluster.situation, ...changes } } } };
 }
 
-export const storageWritable: FormerCheck = (facts, successor) => {
+export const storageWritable: LegacyCheck = (facts, successor) => {
   const storage = storageOrSkip(facts);
   const finding = successor({ ...facts, storage: { known: { ...storage, mode: 0o755 } } });
   return storage.writable ? ok('writable for root') : finding;
 };
 
-export const dataPaths: FormerCheck = (facts, successor) => {
+export const dataPaths: LegacyCheck = (facts, successor) => {
   const { manifest } = storageOrSkip(facts);
   if (!manifest) throw new NotApplicable('there is no data set');
   return successor({ ...facts, localSet: manifest.set });
 };
 
-export const hostsEntry: FormerCheck = (facts, successor) => {
+export const hostsEntry: LegacyCheck = (facts, successor) => {
   const { ip, hostname } = settingsOrSkip(facts);
   const names = valueOrSkip(facts.names);
   const finding = successor({ ...facts, names: { known: { ...names, lost: [] } } });
@@ -104,12 +104,12 @@ export const hostsEntry: FormerCheck = (facts, successor) => {
   return finding;
 };
 
-export const cfglocEngine: FormerCheck = (facts, successor) => {
+export const cfglocEngine: LegacyCheck = (facts, successor) => {
   settingsOrSkip(facts);
   return successor({ ...facts, cfgloc: { known: { ...valueOrSkip(facts.cfgloc), host: undefined } } });
 };
 
-export const cfglocHost: FormerCheck = (facts, successor) => {
+export const cfglocHost: LegacyCheck = (facts, successor) => {
   const { database } = settingsOrSkip(facts);
   const { host } = valueOrSkip(facts.cfgloc);
   if (host === undefined) throw new NotApplicable('cfgloc names no server');

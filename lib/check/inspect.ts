@@ -1,9 +1,9 @@
-import { drbdChecks, drbdQuestions } from '../features/drbd/checks';
-import { extraVipChecks, extraVipQuestions } from '../features/extra-vips/checks';
-import { unitChecks, unitQuestions } from '../features/units/checks';
+import { drbdChecks, drbdFactQueries } from '../features/drbd/checks';
+import { extraVipChecks, extraVipFactQueries } from '../features/extra-vips/checks';
+import { unitChecks, unitFactQueries } from '../features/units/checks';
 import type { Finding, Severity } from '../findings/finding';
-import { type Answers, answersTo, NotApplicable } from '../inspection/fact';
-import { type Check, siteQuestions } from '../inspection/questions';
+import { NotApplicable, type Results, runQueries } from '../inspection/fact';
+import { type Check, factQueries } from '../inspection/questions';
 import { certificateChecks } from '../inspection/rules/certificates';
 import { clusterChecks } from '../inspection/rules/cluster';
 import { dataChecks } from '../inspection/rules/data';
@@ -13,7 +13,7 @@ import { groupChecks } from '../inspection/rules/group';
 import { hostChecks } from '../inspection/rules/host';
 import { nameChecks } from '../inspection/rules/names';
 import { nodeChecks } from '../inspection/rules/nodes';
-import { runningChecks } from '../inspection/rules/running';
+import { groupStateChecks } from '../inspection/rules/running';
 import { serviceNodeCheck } from '../inspection/rules/service-nodes';
 import { serviceChecks, serviceSettingChecks } from '../inspection/rules/services';
 import { storageChecks } from '../inspection/rules/storage';
@@ -22,37 +22,37 @@ import { networkChecks } from '../inspection/rules/vip';
 import { xcatChecks } from '../inspection/rules/xcat';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
-import { readinessCheck, verdictQuestions } from '../readiness/check';
+import { readinessCheck, verdictFactQueries } from '../readiness/check';
 import { localStateChecks } from '../readiness/comparison/checks';
-import { comparisonQuestions } from '../readiness/comparison/facts';
+import { comparisonFactQueries } from '../readiness/comparison/facts';
 import type { DetailedFinding } from '../readiness/comparison/file-findings';
-import { firewallCheck, firewallQuestions } from '../readiness/firewall';
-import { stuckBootQuestions, stuckBootsCheck } from './stuck-boots';
+import { firewallCheck, firewallFactQueries } from '../readiness/firewall';
+import { stuckBootFactQueries, stuckBootsCheck } from './stuck-boots';
 import { withWholeReasons } from './whole-reasons';
 
 /** The questions behind all checks: the site's, and those that the higher layers bring. */
-export function checkQuestions(deadline: Deadline) {
-  const site = siteQuestions(deadline);
+export function allFactQueries(deadline: Deadline) {
+  const site = factQueries(deadline);
   return {
     ...site,
-    ...comparisonQuestions(site, deadline),
-    ...verdictQuestions(site, deadline),
-    ...firewallQuestions(site, deadline),
-    ...extraVipQuestions(site, deadline),
-    ...unitQuestions(site, deadline),
-    ...drbdQuestions(site, deadline),
-    ...stuckBootQuestions(site),
+    ...comparisonFactQueries(site, deadline),
+    ...verdictFactQueries(site, deadline),
+    ...firewallFactQueries(site, deadline),
+    ...extraVipFactQueries(site, deadline),
+    ...unitFactQueries(site, deadline),
+    ...drbdFactQueries(site, deadline),
+    ...stuckBootFactQueries(site),
   };
 }
 
-export type CheckFacts = Answers<ReturnType<typeof checkQuestions>>;
+export type CheckFacts = Results<ReturnType<typeof allFactQueries>>;
 
 /** All checks by group, in display order, with each group's heading. */
 export const checkGroups: Readonly<Record<string, readonly [about: string, checks: readonly Check<CheckFacts>[]]>> = {
   host: ['this node', hostChecks],
   cluster: ['the cluster', clusterChecks],
   fencing: ['fencing', fencingChecks],
-  group: ['the group g-xcat', [...groupChecks, ...runningChecks]],
+  group: ['the group g-xcat', [...groupChecks, ...groupStateChecks]],
   storage: ['the shared directory', [...storageChecks, ...drbdChecks]],
   data: ["xCAT's data", dataChecks],
   nodes: ['differences between the nodes', [...nodeChecks, ...localStateChecks, readinessCheck]],
@@ -78,7 +78,7 @@ const gatherTimeoutMs = 60_000;
 /** Gathers the facts for all checks, and changes nothing. Never throws: a fact that cannot be determined is marked as unknown. */
 export async function gatherSiteFacts(): Promise<CheckFacts> {
   const deadline = Deadline.in(gatherTimeoutMs);
-  const facts = await answersTo(checkQuestions(deadline));
+  const facts = await runQueries(allFactQueries(deadline));
   // Gathering can take a minute, and a report may be written meanwhile.
   return withWholeReasons({ ...facts, now: new Date() }, deadline);
 }
@@ -90,7 +90,7 @@ export function inspect(facts: CheckFacts): CheckResult[] {
   );
 }
 
-export function checkNamed(id: string): Check<CheckFacts> {
+export function checkById(id: string): Check<CheckFacts> {
   const found = Object.values(checkGroups)
     .flatMap(([, checks]) => checks)
     .find((check) => check.id === id);

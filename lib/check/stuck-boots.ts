@@ -1,19 +1,19 @@
 import { resourceDefinitions, vip } from '../cluster/configuration/resources';
-import { latest, type OperationRecord, operations } from '../cluster/state/history';
+import { latestOperation, type OperationRecord, operations } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
 import { type Finding, mergeFindings, ok, warning } from '../findings/finding';
-import { type Command, guarded, type Remedy, remedy } from '../findings/remedy';
+import { type Command, guardedCommand, type Remedy, remedy } from '../findings/remedy';
 import { shortName } from '../host/names/hosts-file';
 import { shellWord } from '../host/programs/shell-word';
 import { daemonTimeZone } from '../host/time-zone';
 import { type Fact, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
-import { type Check, check, type SiteQuestions } from '../inspection/questions';
+import { type Check, check, type FactQueries } from '../inspection/questions';
 import { localTime } from '../pacemaker/time';
 import { lastUtcOffset } from '../readiness/needs';
-import { type Outage, type StuckNode, shortStatuses, stuckNodes } from '../xcat/boot-status';
+import { earlyBootStatuses, type Outage, type StuckNode, stuckNodes } from '../xcat/boot-status';
 import { type Row, type SiteTable, siteOf } from '../xcat/client';
-import { pastableRanges } from '../xcat/node-range';
+import { splitNodeRanges } from '../xcat/node-range';
 import { groupedBy } from '../xcat/references/change';
 import { enabledRows } from '../xcat/references/rows';
 import { type LastMove, recordedMove } from './status/last-move';
@@ -30,7 +30,7 @@ export interface StuckBoots {
 }
 
 /** Where the facts come from. xCAT is asked only if there is an outage on record. */
-export interface BootSources {
+export interface BootFactSources {
   /** Unix time. */
   now(): number;
   /** That of xcatd. */
@@ -41,7 +41,7 @@ export interface BootSources {
   nodelist(): Promise<readonly Row[]>;
 }
 
-export function hostClock(): Pick<BootSources, 'now' | 'timeZone'> {
+export function timeAndTimeZone(): Pick<BootFactSources, 'now' | 'timeZone'> {
   return { now: () => Date.now() / 1000, timeZone: daemonTimeZone() };
 }
 
@@ -52,7 +52,7 @@ const warningSeconds = 86_400;
 const unrecorded = 'xCAT records no status (site.nodestatus), so look for nodes that hang with nodestat';
 
 /** @throws NotApplicable, except on the active node of a site that records statuses; Error if xCAT does not answer. */
-export async function findStuckBoots(cluster: Cluster | undefined, sources: BootSources): Promise<StuckBoots> {
+export async function findStuckBoots(cluster: Cluster | undefined, sources: BootFactSources): Promise<StuckBoots> {
   if (!cluster || cluster.situation.activeNode !== cluster.node)
     throw new NotApplicable('the management node is not fully started on this node');
   const log = await sources.log(cluster);
@@ -95,14 +95,16 @@ export function outagesSince(move: LastMove, history: readonly OperationRecord[]
 /** A stop long before the start is not part of the move's timeline, but the outage began with it. */
 function beginningOf({ at, course: [first] }: LastMove, history: readonly OperationRecord[]): number {
   if (first?.at !== undefined && first.event !== 'begun') return first.at;
-  const last = latest(history.filter((one) => one.resource === vip.name && one.task !== 'monitor' && one.since < at));
+  const last = latestOperation(
+    history.filter((one) => one.resource === vip.name && one.task !== 'monitor' && one.since < at),
+  );
   return last?.task === 'stop' ? last.since : at;
 }
 
 /** `check` has read the tables anyway. */
-export function stuckBootQuestions(site: SiteQuestions) {
-  const sources: BootSources = {
-    ...hostClock(),
+export function stuckBootFactQueries(site: FactQueries) {
+  const sources: BootFactSources = {
+    ...timeAndTimeZone(),
     log: ({ cib }) => clusterLog(cib, new Date()),
     site: async () => siteOf(valueOrSkip(await site.tables()).site),
     nodelist: async () => enabledRows(valueOrSkip(await site.tables()), 'nodelist'),
@@ -156,11 +158,11 @@ function stuckBootFindings({ nodes, backAt, isRecent }: StuckBoots): Finding[] {
 /** A node that has advanced since, or whose report was lost, may be running jobs. */
 function resetCommand(range: string): Command {
   const ask = `status=$(nodels ${range} nodelist.status) && ports=$(nodestat ${range})`;
-  const isStuck = `! echo "$status" | grep -qvE ': (${shortStatuses.join('|')})$' && ! echo "$ports" | grep sshd`;
-  return guarded(`${ask} && ${isStuck}`, `rpower ${range} boot`, 'some have advanced, see xcatha-setup status');
+  const isStuck = `! echo "$status" | grep -qvE ': (${earlyBootStatuses.join('|')})$' && ! echo "$ports" | grep sshd`;
+  return guardedCommand(`${ask} && ${isStuck}`, `rpower ${range} boot`, 'some have advanced, see xcatha-setup status');
 }
 
 function commandsFor(nodes: readonly StuckNode[], commandFor: (range: string) => Command): Remedy {
-  const ranges = pastableRanges(nodes.map(({ name }) => name));
+  const ranges = splitNodeRanges(nodes.map(({ name }) => name));
   return ranges.map(shellWord).map(commandFor);
 }

@@ -1,6 +1,6 @@
 import { Command, type Option } from 'commander';
 import { attempt } from '../ocf/failure';
-import { tell } from './terminal';
+import { printToStderr } from './terminal';
 
 // Handles arguments that commander would otherwise ignore silently.
 
@@ -8,7 +8,7 @@ import { tell } from './terminal';
  * Moves the subcommand to the front, so that it also receives the options written before it. Otherwise commander would assign those to the
  * main program, which would ignore them.
  */
-export function subcommandFirst(program: Command, args: readonly string[]): string[] {
+export function moveSubcommandFirst(program: Command, args: readonly string[]): string[] {
   // The scanner knows the options of all commands, so that it can tell a value from a subcommand, as in `--hostname status`.
   const scanner = new Command()
     .passThroughOptions()
@@ -28,7 +28,7 @@ export function allOptions(program: Command): Option[] {
 }
 
 /** Whether an option can be repeated, and collects its values. */
-export function mayRepeat(option: Option): boolean {
+export function isRepeatable(option: Option): boolean {
   return option.parseArg !== undefined && option.argChoices === undefined;
 }
 
@@ -36,15 +36,18 @@ export function mayRepeat(option: Option): boolean {
  * Rejects an option that commander would take as the value of the preceding one, and warns when a repeated option overrides an earlier
  * value.
  */
-export function guardValues(program: Command): void {
+export function checkOptionValues(program: Command): void {
   for (const command of [program, ...program.commands]) {
     const flags = command.options.flatMap(({ short, long }) => [short, long]);
     for (const option of command.options.filter(({ required }) => required)) {
       let earlier: string | undefined;
       command.on(`option:${option.name()}`, (value: string) => {
         if (flags.includes(value)) command.error(`option '${option.flags}' argument missing before ${value}`);
-        if (earlier !== undefined && earlier !== value && !mayRepeat(option)) {
-          tell(`${option.long} is given more than once: only the last value is used`, `${program.name()}: warning: `);
+        if (earlier !== undefined && earlier !== value && !isRepeatable(option)) {
+          printToStderr(
+            `${option.long} is given more than once: only the last value is used`,
+            `${program.name()}: warning: `,
+          );
         }
         earlier = value;
       });

@@ -2,14 +2,14 @@ import { fstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { backUp } from '../backup/backup';
-import { leftOutLines } from '../backup/format';
+import { excludedPathLines } from '../backup/format';
 import { openSyslog } from '../host/syslog';
 import { messageOf } from '../ocf/failure';
 import { type OptionTexts, optionTable } from '../options';
 import { Refusal } from '../runner/refusal';
 import { addSubcommand } from './command';
 import { describeError } from './errors';
-import { print, tell } from './terminal';
+import { print, printToStderr } from './terminal';
 
 const help = `
 Examples:
@@ -40,11 +40,11 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
     say(text: string) {
       log(text);
       // Only on a terminal, because cron mails any output.
-      if (process.stderr.isTTY) tell(text);
+      if (process.stderr.isTTY) printToStderr(text);
     },
     warn(text: string) {
       log(`warning: ${text}`);
-      tell(`warning: ${text}`);
+      printToStderr(`warning: ${text}`);
     },
   };
   const request = { destination: resolve(directory), withInstall, keep: keep === undefined ? undefined : Number(keep) };
@@ -53,9 +53,9 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
     throw error;
   });
   if ('activeOn' in result) return running.say(`no backup on this node: ${result.activeOn} is active`);
-  for (const line of leftOutLines(result.leftOut)) {
+  for (const line of excludedPathLines(result.leftOut)) {
     log(line);
-    if (!isOutputDiscarded()) tell(line);
+    if (!isOutputDiscarded()) printToStderr(line);
   }
   log(`backup complete: ${result.path}`);
   print(`${result.path}\n`);
@@ -64,7 +64,7 @@ async function run(directory: string, { withInstall = false, keep }: OptionTexts
 function reportError(error: unknown): void {
   const { exitCode, messages } = describeError(error);
   process.exitCode = exitCode;
-  for (const message of messages) tell(message);
+  for (const message of messages) printToStderr(message);
 }
 
 /** A backup interrupts no service, so it also ends with its session. */
@@ -72,7 +72,7 @@ function abortOnSignals(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
     process.on(signal, () => {
-      if (!controller.signal.aborted) tell(`${signal}: stopping the backup`);
+      if (!controller.signal.aborted) printToStderr(`${signal}: stopping the backup`);
       controller.abort();
     });
   }

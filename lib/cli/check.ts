@@ -8,7 +8,7 @@ import { valueIfKnown } from '../inspection/fact';
 import { maskKeys } from '../ocf/secrets';
 import { addReadOnlyCommand } from './command';
 import { checkAliases } from './compat';
-import { coloured, print, proseWidth, standardTerminal, type Terminal, tell } from './terminal';
+import { coloured, print, printToStderr, proseWidth, standardTerminal, type Terminal } from './terminal';
 
 const exitCodes = `
 Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a check with an unknown result;
@@ -18,7 +18,7 @@ Exit codes: 0 all checks passed or do not apply to this node; 1 a warning, or a 
 export function addCheckCommand(program: Command): void {
   const description = 'check this node, the cluster and the shared data; changes nothing';
   addReadOnlyCommand(program, 'check', description, exitCodes, async ({ json, all, verbose }) => {
-    await awaitJoin(tell);
+    await awaitJoin(printToStderr);
     const facts = await gatherSiteFacts();
     const results = inspect(facts);
     const terminal = standardTerminal(process.stdout);

@@ -2,8 +2,8 @@ import { Command, Option } from 'commander';
 import { messageOf } from '../ocf/failure';
 import { type CommandName, type OptionRow, type Options, type OptionTexts, optionTable } from '../options';
 import { release } from '../release';
-import { guardValues, subcommandFirst } from './arguments';
-import { standardTerminal, tell, waitingLine } from './terminal';
+import { checkOptionValues, moveSubcommandFirst } from './arguments';
+import { printToStderr, standardTerminal, waitingLine } from './terminal';
 
 /** Exit codes of both programs. */
 export const exit = { done: 0, failed: 1, refused: 2 } as const;
@@ -35,10 +35,10 @@ export function usageError(text: string, program: string, command = program): st
 
 /** Runs a program. Returns the exit code that its command has set. */
 export async function runProgram(program: Command, args: readonly string[]): Promise<number> {
-  guardValues(program);
+  checkOptionValues(program);
   waitingLine.showOn(standardTerminal(process.stderr));
   try {
-    await program.parseAsync(subcommandFirst(program, args), { from: 'user' });
+    await program.parseAsync(moveSubcommandFirst(program, args), { from: 'user' });
     return Number(process.exitCode ?? exit.done);
   } catch (error) {
     // commander's errors carry an exit code, which is 0 for --help and --version.
@@ -68,7 +68,7 @@ export function addOptions(command: Command, name: CommandName): Command {
 }
 
 /** The options of the command line and the configuration file, without commander's defaults. */
-export function givenTexts(command: Command): OptionTexts {
+export function explicitOptions(command: Command): OptionTexts {
   return Object.fromEntries(
     Object.entries(command.opts()).filter(([name]) => command.getOptionValueSource(name) !== 'default'),
   );
@@ -98,7 +98,7 @@ export function addReadOnlyCommand(
         if (process.getuid?.() !== 0) throw new Error(`${name} ${needsRoot}`);
         process.exitCode = await work(flags);
       } catch (error) {
-        tell(messageOf(error));
+        printToStderr(messageOf(error));
         process.exitCode = exitNotChecked;
       }
     });

@@ -1,15 +1,15 @@
 import * as former from '../check/compat';
-import { type CheckFacts, checkNamed, findingOf } from '../check/inspect';
+import { type CheckFacts, checkById, findingOf } from '../check/inspect';
 import { valueOrSkip } from '../inspection/fact';
-import { requiredTools, usefulTools } from '../inspection/facts/tools';
-import { authorityFinding } from '../inspection/rules/certificates';
+import { optionalTools, requiredTools } from '../inspection/facts/tools';
+import { caSignatureFinding } from '../inspection/rules/certificates';
 import { bannedNodesFinding } from '../inspection/rules/group';
 import { databaseToolFinding, toolFinding } from '../inspection/rules/host';
-import { joinedFinding, setsFinding, versionFinding } from '../inspection/rules/nodes';
+import { sameDataSetFinding, twoNodesFinding, versionFinding } from '../inspection/rules/nodes';
 import { attributesFinding, siteFinding } from '../inspection/rules/xcat';
 import type { StepId } from '../journal/journal';
 
-type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.FormerCheck];
+type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...string[]], judge: former.LegacyCheck];
 
 /**
  * Every check id that a release has published and that has since been replaced. It still appears in --json, with the key `replacedBy`, but not in
@@ -17,7 +17,7 @@ type CheckAlias = readonly [group: string, replacedBy: readonly [string, ...stri
  */
 const formerChecks: Record<string, CheckAlias> = {
   'tools-required': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), requiredTools, true)],
-  'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), usefulTools, false)],
+  'tools-useful': ['host', ['tools-installed'], ({ tools }) => toolFinding(valueOrSkip(tools), optionalTools, false)],
   'tools-database': ['host', ['tools-installed'], databaseToolFinding],
   'cluster-quorum': ['cluster', ['cluster-in-charge'], former.quorum],
   'cluster-standby': ['cluster', ['cluster-nodes'], former.standby],
@@ -29,8 +29,8 @@ const formerChecks: Record<string, CheckAlias> = {
   'storage-writable': ['storage', ['storage-access'], former.storageWritable],
   'data-paths': ['data', ['data-set'], former.dataPaths],
   'data-detached': ['data', ['data-attached'], former.onPassiveNode],
-  'nodes-joined': ['nodes', ['group-nodes'], joinedFinding],
-  'nodes-set': ['nodes', ['nodes-agree'], setsFinding],
+  'nodes-joined': ['nodes', ['group-nodes'], twoNodesFinding],
+  'nodes-set': ['nodes', ['nodes-agree'], sameDataSetFinding],
   'nodes-xcat-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'xcatVersion')],
   'nodes-distribution': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'distribution')],
   'nodes-database-version': ['nodes', ['nodes-versions'], (facts) => versionFinding(facts, 'databaseVersion')],
@@ -45,7 +45,7 @@ const formerChecks: Record<string, CheckAlias> = {
   'networks-servers': ['xcat', ['tables-address'], columns('networks', 'dhcpserver', 'nameservers')],
   'noderes-servers': ['xcat', ['tables-address'], columns('noderes', 'xcatmaster', 'tftpserver', 'nfsserver')],
   'services-stopped': ['services', ['services-running'], former.onPassiveNode],
-  'certificates-pair': ['certificates', ['certificates-there'], authorityFinding],
+  'certificates-pair': ['certificates', ['certificates-there'], caSignatureFinding],
 };
 
 /** The same for the steps of the set-up. */
@@ -54,14 +54,14 @@ const formerSteps: Record<string, readonly [replacedBy: StepId, title: string]> 
   xcat: ['links', 'xcatd answers during the set-up'],
 };
 
-function columns(table: string, ...names: string[]): former.FormerCheck {
+function columns(table: string, ...names: string[]): former.LegacyCheck {
   return (facts) => attributesFinding(facts, (wrong) => wrong.table === table && names.includes(wrong.attribute));
 }
 
 /** Returns the results of the replaced checks. An exception in a check becomes its finding. */
 export function checkAliases(facts: CheckFacts) {
   return Object.entries(formerChecks).map(([id, [group, replacedBy, judge]]) => {
-    const successor = checkNamed(replacedBy[0]);
+    const successor = checkById(replacedBy[0]);
     return { ...findingOf(() => judge(facts, successor.judge), facts), id, group, replacedBy };
   });
 }

@@ -1,12 +1,12 @@
 import { type Stats, statSync } from 'node:fs';
 import type { Command, Option } from 'commander';
 import { findingText } from '../findings/finding';
-import { decodeText, isGarbled, readSmallFile, textLines } from '../host/files/text-file';
+import { decodeText, hasInvalidBytes, readSmallFile, textLines } from '../host/files/text-file';
 import { messageOf } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import { Refusal } from '../runner/refusal';
-import { allOptions, mayRepeat } from './arguments';
-import { tell } from './terminal';
+import { allOptions, isRepeatable } from './arguments';
+import { printToStderr } from './terminal';
 
 /** The default configuration file, for options that are the same at every run. */
 export const configFile = '/etc/xcatha.conf';
@@ -80,7 +80,8 @@ function warnOfUnused(settings: readonly ConfigEntry[], action: Command, program
   const keys = new Set(settings.map(({ key }) => key));
   const unused = [...keys].filter((key) => !action.options.some((option) => option.name() === key));
   const user = action === program ? 'the set-up' : action.name();
-  if (unused.length > 0) tell(`${file}: ${user} does not use ${unused.join(', ')}`, `${program.name()}: warning: `);
+  if (unused.length > 0)
+    printToStderr(`${file}: ${user} does not use ${unused.join(', ')}`, `${program.name()}: warning: `);
 }
 
 /** Returns the options of the program and its subcommands that the file may set. */
@@ -94,13 +95,13 @@ function readSettings(file: string, isNeeded: boolean): ConfigEntry[] {
   if (!stats && !isNeeded) return [];
   if (!stats) throw new Refusal([`there is no file ${file}: correct --config`]);
   if (!stats.isFile()) throw new Refusal([`${file} is not a regular file`]);
-  const problem = trustProblem(stats, process.getuid?.() ?? 0);
+  const problem = permissionProblem(stats, process.getuid?.() ?? 0);
   if (problem) throw new Refusal([`${file} ${problem}`]);
   return parseSettings(decodeText(readSmallFile(file).bytes), file);
 }
 
 /** Returns why `user` must not trust a file with this owner and mode, or undefined if it is safe. */
-export function trustProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: number): string | undefined {
+export function permissionProblem({ uid, mode }: Pick<Stats, 'uid' | 'mode'>, user: number): string | undefined {
   if (uid !== 0 && uid !== user)
     return `belongs to user ${uid}, not to root: review its content, then run chown root on it`;
   if ((mode & 0o022) !== 0) return 'is writable by group or others: review its content, then run chmod go-w on it';
@@ -121,7 +122,7 @@ export function parseSettings(text: string, file: string): ConfigEntry[] {
     const [, name, rest = ''] = /^([\w-]+)\s*=\s*(.*)$/.exec(line) ?? [];
     const key = name?.toLowerCase().replaceAll('_', '-');
     const value = valueIn(rest);
-    if (key !== undefined && value && !isGarbled(value)) return [{ key, value, line: index + 1 }];
+    if (key !== undefined && value && !hasInvalidBytes(value)) return [{ key, value, line: index + 1 }];
     problems.push(`${file} line ${index + 1}: ${lineProblem(key, value)}`);
     return [];
   });
@@ -154,7 +155,7 @@ function requireKnownKeys(settings: readonly ConfigEntry[], program: Command, fi
     if (!option)
       return [`${file} line ${line}: unknown key ${key}: keys are the long options of ${program.name()} --help`];
     const first = firstLines.get(key);
-    if (first === line || mayRepeat(option)) return [];
+    if (first === line || isRepeatable(option)) return [];
     return [`${file} line ${line}: ${key} is already set in line ${first}`];
   });
   if (problems.length > 0) throw new Refusal(problems);

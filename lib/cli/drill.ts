@@ -5,12 +5,12 @@ import { remedyLines } from '../findings/render';
 import type { Options } from '../options';
 import { pathsDetachedBy } from './callers';
 import { exit } from './command';
-import type { Driver } from './driver';
+import type { ChangeRunner } from './driver';
 import { jsonText } from './json';
 
 /** Runs the planned `xcatha-failover --drill`, and sets the exit code. @throws Failure as Drill.run. */
 export function performDrill(
-  driver: Driver,
+  driver: ChangeRunner,
   plan: DrillPlan & { readonly warnings: readonly Message[] },
   { json, waitForRequests }: Options,
 ): Promise<void> {

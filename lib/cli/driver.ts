@@ -5,7 +5,7 @@ import type { Options } from '../options';
 import { Interrupted, Refusal } from '../runner/refusal';
 import type { Reporter } from '../runner/reporter';
 import { withExclusiveLock } from '../setup/setup';
-import { checkCallers, type SwitchedPath } from './callers';
+import { type AffectedDir, callerWarnings } from './callers';
 import { describeError, type ErrorReport } from './errors';
 import { JsonReporter } from './json';
 import { ProgressReporter } from './progress';
@@ -13,7 +13,7 @@ import { Session } from './session';
 import { print } from './terminal';
 
 /** A change of this node that has been planned. A command carries out several if one can only be planned after another. */
-export interface Change {
+export interface PlannedChange {
   /** What messages call it, such as "the removal". */
   readonly name: string;
   /** The plan as text, for --dry-run and the confirmation. */
@@ -21,7 +21,7 @@ export interface Change {
   readonly warnings?: readonly Message[];
   /** Those of the warnings that are acted on after the change. A run shows their remedies at its end. */
   readonly afterwards?: readonly Message[];
-  readonly switches?: readonly SwitchedPath[];
+  readonly switches?: readonly AffectedDir[];
   /** Without a question, the change needs no confirmation. */
   readonly question?: string | undefined;
   /** Set if the node is in the wanted state: the text to print instead of any progress. `run` is still called. */
@@ -46,7 +46,7 @@ interface JsonResult {
 type Flags = Pick<Options, 'dryRun' | 'yes' | 'json'>;
 
 /** The one way in which a command changes a node: warnings, plan, confirmation, run and result, as text or JSON. */
-export class Driver {
+export class ChangeRunner {
   /** Shows progress as text, and keeps its lines in the system log. */
   progress: ProgressReporter;
   private readonly stepIds: string[] = [];
@@ -67,11 +67,11 @@ export class Driver {
   static async run(
     program: string,
     flags: Flags,
-    command: (driver: Driver) => Promise<unknown>,
+    command: (driver: ChangeRunner) => Promise<unknown>,
     describe: (error: unknown, hasBegun: boolean) => ErrorReport = describeError,
   ): Promise<void> {
     const session = new Session(program);
-    const driver = new Driver(session, flags);
+    const driver = new ChangeRunner(session, flags);
     const report = (error: unknown): unknown => {
       const { exitCode, messages } = describe(error, driver.hasBegun);
       process.exitCode = exitCode;
@@ -97,10 +97,10 @@ export class Driver {
   }
 
   /** Shows a change, and makes it unless this is a dry run. @throws Refusal if it is not confirmed; what `change.run` throws. */
-  async carryOut(change: Change): Promise<void> {
+  async carryOut(change: PlannedChange): Promise<void> {
     const { session, flags } = this;
     const { nothingToDo, result, switches = [] } = change;
-    const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? checkCallers(switches) : [])];
+    const warnings = [...(change.warnings ?? []), ...(nothingToDo === undefined ? callerWarnings(switches) : [])];
     const deferred = (!flags.dryRun && !flags.json && change.afterwards) || [];
     for (const one of warnings) session.say(observed(deferred.includes(one) ? summaryOf(one) : one), 'warning: ');
     if (flags.dryRun) {
@@ -128,13 +128,13 @@ export class Driver {
     this.result = () => text;
   }
 
-  private async confirm({ plan, question }: Change): Promise<void> {
+  private async confirm({ plan, question }: PlannedChange): Promise<void> {
     const { session, flags } = this;
     if (question === undefined || flags.yes || flags.json || !session.hasTerminal) return;
     if (!(await session.confirm(plan + question))) throw new Refusal(['not confirmed: nothing was changed']);
   }
 
-  private async runWithProgress(change: Change, warnings: readonly Message[]): Promise<void> {
+  private async runWithProgress(change: PlannedChange, warnings: readonly Message[]): Promise<void> {
     const { session } = this;
     const progress = this.newProgress();
     this.progress = progress;
@@ -152,7 +152,7 @@ export class Driver {
   }
 
   /** The document covers the earlier changes of this command too. There is none after an error before the first step. */
-  private async runForJson(change: Change, result: JsonResult, warnings: readonly Message[]): Promise<void> {
+  private async runForJson(change: PlannedChange, result: JsonResult, warnings: readonly Message[]): Promise<void> {
     const { session } = this;
     this.stepIds.push(...result.ids);
     this.result = (error) =>

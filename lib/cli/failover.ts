@@ -2,14 +2,14 @@ import type { Command } from 'commander';
 import { buildStatusReport, statusFacts } from '../check/status/report';
 import { planDrill } from '../failover/drill/plan';
 import {
-  changedNothing,
   conflictingOptions,
   givenOptionProblems,
+  noChangeFailureIds,
   planFailover,
   withFailoverLock,
 } from '../failover/failover';
 import type { FailoverPlan } from '../failover/plan';
-import { holdersWarning, requestsWarning, waitForRequests } from '../failover/requests';
+import { killedProcessesWarning, requestsWarning, waitForRequests } from '../failover/requests';
 import { type Message, messageFor } from '../findings/finding';
 import { reasonsPage } from '../findings/remedy';
 import { Failure } from '../ocf/failure';
@@ -19,7 +19,7 @@ import { flagsOf, optionValues } from '../setup/read-options';
 import { pathsDetachedBy } from './callers';
 import { addOptions, exit, newProgram, runProgram } from './command';
 import { performDrill } from './drill';
-import { Driver } from './driver';
+import { ChangeRunner } from './driver';
 import type { ErrorReport } from './errors';
 import type { Session } from './session';
 import { moveLines } from './status';
@@ -59,11 +59,11 @@ export function failoverCommand(): Command {
   const description = 'Moves the xCAT management node to this node, or away from it.';
   const command = newProgram(program, '-a|-d|--drill [options]', description, examples);
   return addOptions(command, 'failover').action((texts: OptionTexts) =>
-    Driver.run(program, texts, (driver) => failOver(driver, texts), describeFailure),
+    ChangeRunner.run(program, texts, (driver) => failOver(driver, texts), describeFailure),
   );
 }
 
-async function failOver(driver: Driver, texts: OptionTexts): Promise<void> {
+async function failOver(driver: ChangeRunner, texts: OptionTexts): Promise<void> {
   const options = optionValues(texts);
   const problem = optionProblem(texts, options);
   if (problem) throw new Failure('bad-option', problem);
@@ -77,7 +77,7 @@ async function failOver(driver: Driver, texts: OptionTexts): Promise<void> {
 
 function describeFailure(error: unknown, hasBegun: boolean): ErrorReport {
   const id = error instanceof Failure ? error.id : '';
-  const exitCode = hasBegun && !changedNothing.includes(id) ? exit.failed : exit.refused;
+  const exitCode = hasBegun && !noChangeFailureIds.includes(id) ? exit.failed : exit.refused;
   const message = messageFor(error);
   if (typeof message === 'string' || !id) return { exitCode, messages: [id ? `${message} [${id}]` : message] };
   return { exitCode, messages: [message, `${reasonsPage} explains [${id}]`] };
@@ -114,11 +114,11 @@ async function preparePlan<Plan extends Pick<FailoverPlan, 'parameters' | 'stops
     // The cluster may have changed meanwhile.
     plan = await makePlan(true);
   }
-  const cutOff = [await requestsWarning(plan), await holdersWarning(plan)].flatMap((text) => text ?? []);
+  const cutOff = [await requestsWarning(plan), await killedProcessesWarning(plan)].flatMap((text) => text ?? []);
   return { ...plan, warnings: [...cutOff, ...(plan.warnings ?? [])] };
 }
 
-function performMove(driver: Driver, move: FailoverPlan): Promise<void> {
+function performMove(driver: ChangeRunner, move: FailoverPlan): Promise<void> {
   const { plan, stops, warnings = [] } = move;
   const nothingToDo = plan.length === 0 ? `nothing to do: ${move.currentState}\n` : undefined;
   return driver.carryOut({

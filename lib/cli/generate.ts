@@ -4,7 +4,12 @@ import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
 import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
 import { plannedFencing } from '../cluster/fencing/plan';
-import { exposedSecretWarnings, fenceProblems, readFence, strippedValueWarnings } from '../cluster/fencing/request';
+import {
+  exposedSecretWarnings,
+  fenceProblems,
+  parseFenceOption,
+  strippedValueWarnings,
+} from '../cluster/fencing/request';
 import { inspectDevice } from '../cluster/fencing/traits';
 import { resolveStorage } from '../cluster/state/storage';
 import { features } from '../features/features';
@@ -18,7 +23,7 @@ import { fenceId, isArbiterId } from '../pacemaker/fencing/devices';
 import { defaultFencing, readFencing } from '../pacemaker/fencing/topology';
 import { flagsOf, optionValues } from '../setup/read-options';
 import { addOptions } from './command';
-import { print, tell } from './terminal';
+import { print, printToStderr } from './terminal';
 
 /** Adds `generate`, which prints the cluster configuration and changes nothing. */
 export function addGenerateCommand(program: Command): void {
@@ -33,7 +38,7 @@ export function addGenerateCommand(program: Command): void {
       try {
         print(await generate(texts));
       } catch (error) {
-        tell(messageOf(error));
+        printToStderr(messageOf(error));
         process.exitCode = error instanceof Failure ? error.code : 1;
       }
     });
@@ -93,7 +98,7 @@ async function storageOf(text: string): Promise<Storage> {
  * because levels that omitted the cluster's existing devices would disable those.
  */
 async function fencingToGenerate(texts: readonly string[]) {
-  const requested = texts.map(readFence);
+  const requested = texts.map(parseFenceOption);
   if (requested.length === 0) return { fences: [], existing: defaultFencing };
   const fences = await Promise.all(requested.map(async (fence) => ({ ...fence, traits: await inspectDevice(fence) })));
   const live = await queryCib().then(readFencing, () => defaultFencing);
@@ -117,6 +122,6 @@ async function fencingToGenerate(texts: readonly string[]) {
       'none of these devices powers a node off, so a fenced node keeps the virtual address: add one that does',
     );
   }
-  for (const warning of warnings) tell(warning, 'xcatha-setup: warning: ');
+  for (const warning of warnings) printToStderr(warning, 'xcatha-setup: warning: ');
   return { fences, existing };
 }

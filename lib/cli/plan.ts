@@ -2,7 +2,7 @@ import type { CheckedStep } from '../runner/runner';
 import { detailOf, type StepPlan } from '../runner/step';
 
 /** The question that confirms a plan. */
-export const planQuestion = 'Run the steps marked [to do]?';
+export const confirmationPrompt = 'Run the steps marked [to do]?';
 
 /** A step of a plan, as it is shown. */
 export interface PlanLine {

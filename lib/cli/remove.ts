@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { planOf } from '../backup/restore/plan';
-import { type Retired, retireCommand } from '../cluster/state/retired';
+import { setupOrRestorePlan } from '../backup/restore/plan';
+import { type RetiredItems, retireCommand } from '../cluster/state/retired';
 import type { Retirement } from '../features/feature';
-import { retirables } from '../features/features';
+import { retirableOptions } from '../features/features';
 import { Journal } from '../journal/journal';
 import type { Options } from '../options';
 import { checkPlan, hasWork, performRemoval, plannedWarnings } from '../runner/runner';
@@ -11,26 +11,26 @@ import type { RemovalContext } from '../runner/step';
 import { leftToAdministrator } from '../setup/after-removal';
 import { removalPlan } from '../setup/plan';
 import { optionKey } from '../setup/read-options';
-import { lossesOf, prepareRemoval } from '../setup/removal';
+import { dataLossLines, prepareRemoval } from '../setup/removal';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
-import { attachedSet } from '../xcat/attached';
-import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
+import { usedDataSet } from '../xcat/attached';
+import { type AffectedDir, affectedDirs, pathsDetachedBy } from './callers';
 import { addSubcommand } from './command';
 import { configuredValues } from './config-file';
-import { type Change, Driver } from './driver';
+import { ChangeRunner, type PlannedChange } from './driver';
 import { removalAsJson, removalPlanAsJson } from './json';
-import { describePlan, type PlanLine, planLines, planQuestion } from './plan';
+import { confirmationPrompt, describePlan, type PlanLine, planLines } from './plan';
 
 /** Adds `xcatha-setup rollback` and `xcatha-setup remove`. */
 export function addRemoveCommands(program: Command): void {
   const add = (name: 'rollback' | 'remove', about: string, work: typeof remove) =>
     addSubcommand(program, name, about).action((flags: Options) => {
       const options = { ...program.opts<Options>(), ...flags };
-      return Driver.run(program.name(), options, (driver) =>
+      return ChangeRunner.run(program.name(), options, (driver) =>
         driver.exclusively(async () => {
-          await closeFinishedRun(planOf);
-          await requireUndoable(planOf);
+          await closeFinishedRun(setupOrRestorePlan);
+          await requireUndoable(setupOrRestorePlan);
           await work(driver, options);
         }),
       );
@@ -39,13 +39,13 @@ export function addRemoveCommands(program: Command): void {
   add('remove', 'remove the set-up: the data is copied back to the local disk of the active node', remove);
 }
 
-function undo(driver: Driver): Promise<void> {
-  const unfinished = unfinishedSteps(planOf);
+function undo(driver: ChangeRunner): Promise<void> {
+  const unfinished = unfinishedSteps(setupOrRestorePlan);
   return driver.carryOut(unfinished ? rollback(unfinished) : noChange('nothing to do: there is no interrupted run\n'));
 }
 
-async function remove(driver: Driver, { dryRun, withoutStorage }: Options): Promise<void> {
-  const unfinished = unfinishedSteps(planOf);
+async function remove(driver: ChangeRunner, { dryRun, withoutStorage }: Options): Promise<void> {
+  const unfinished = unfinishedSteps(setupOrRestorePlan);
   if (unfinished) await driver.carryOut(rollback(unfinished));
   // The rest cannot be planned before the rollback.
   if (unfinished && dryRun) return;
@@ -59,35 +59,35 @@ function removalJson(
   node: string | null,
   lines: readonly PlanLine[],
   takesBack?: readonly string[],
-): Pick<Change, 'planAsJson' | 'result'> {
+): Pick<PlannedChange, 'planAsJson' | 'result'> {
   return {
     planAsJson: (warnings) => removalPlanAsJson(node, lines, takesBack, warnings),
     result: { ids: lines.map(({ id }) => id), asJson: (reporter, error) => removalAsJson(node, reporter, error) },
   };
 }
 
-function noChange(text: string): Change {
+function noChange(text: string): PlannedChange {
   return { name: 'the removal', plan: text, nothingToDo: text, run: async () => {}, ...removalJson(null, []) };
 }
 
-function rollback(steps: readonly string[]): Change {
+function rollback(steps: readonly string[]): PlannedChange {
   return {
     name: 'the rollback',
     plan: `a run of the set-up was interrupted, to be rolled back: ${steps.join(', ')}\n`,
     switches: switchedByRollback(Journal.read()),
     question: 'Roll it back?',
-    run: (reporter) => rollBack(planOf, reporter),
+    run: (reporter) => rollBack(setupOrRestorePlan, reporter),
     closing: 'the interrupted run has been rolled back',
     ...removalJson(null, [], steps),
   };
 }
 
-function switchedByRollback(journal: Journal | undefined): SwitchedPath[] {
+function switchedByRollback(journal: Journal | undefined): AffectedDir[] {
   if (journal?.entry('main-address')) return pathsDetachedBy('pacemaker');
   return journal?.entry('links') ? pathsDetachedBy('command') : [];
 }
 
-async function removal(context: RemovalContext): Promise<Change> {
+async function removal(context: RemovalContext): Promise<PlannedChange> {
   const { node, withoutStorage, takesData, attachments, isElsewhere, others } = context;
   const checked = await checkPlan(removalPlan, context);
   const lines = planLines(checked, context);
@@ -98,10 +98,10 @@ async function removal(context: RemovalContext): Promise<Change> {
   return {
     name: 'the removal',
     plan: describePlan(lines),
-    warnings: [...(withoutStorage ? lossesOf(context) : []), ...plannedWarnings(checked), ...left],
+    warnings: [...(withoutStorage ? dataLossLines(context) : []), ...plannedWarnings(checked), ...left],
     afterwards: left,
-    switches: attachedSet() ? pathsDetachedBy('pacemaker') : withEffect('left-behind', replaced),
-    question: planQuestion,
+    switches: usedDataSet() ? pathsDetachedBy('pacemaker') : affectedDirs('left-behind', replaced),
+    question: confirmationPrompt,
     opening: `removing the set-up from ${node}`,
     run: (reporter, stop) => performRemoval(checked, context, reporter, stop),
     closing: isLast ? 'done' : `done; if the other node is still set up, run this there too:\n  ${command}`,
@@ -130,11 +130,13 @@ export function addRetireCommand(program: Command): void {
     .addHelpText('after', retireHelp)
     .action((flags: RetireFlags) => {
       const configFile = flags.config && resolve(flags.config);
-      return Driver.run(program.name(), flags, (driver) => driver.exclusively(() => retire(driver, flags, configFile)));
+      return ChangeRunner.run(program.name(), flags, (driver) =>
+        driver.exclusively(() => retire(driver, flags, configFile)),
+      );
     });
 }
 
-async function retire(driver: Driver, options: Options, configFile: string | undefined): Promise<void> {
+async function retire(driver: ChangeRunner, options: Options, configFile: string | undefined): Promise<void> {
   const prepared = await prepareRetirement(options, driver.session.log);
   const { context, checked } = prepared;
   const { node, journal, registered, paths } = context;
@@ -144,8 +146,8 @@ async function retire(driver: Driver, options: Options, configFile: string | und
     name: 'the retirement',
     plan: describePlan(lines),
     warnings: [...plannedWarnings(checked), ...configWarnings(context.request, configFile)],
-    switches: withEffect(registered.shares.length > 0 ? 'obstacle' : 'left-behind', paths),
-    question: planQuestion,
+    switches: affectedDirs(registered.shares.length > 0 ? 'obstacle' : 'left-behind', paths),
+    question: confirmationPrompt,
     nothingToDo: isNeeded ? undefined : `nothing to do: neither the cluster nor ${node} has anything to retire\n`,
     run: async (reporter, stop) => isNeeded && performRetirement(prepared, reporter, stop),
     closing: closingText(context),
@@ -154,9 +156,9 @@ async function retire(driver: Driver, options: Options, configFile: string | und
 }
 
 /** The lines of the configuration file with which the next set-up would add something again. */
-function configWarnings(request: Retired, file: string | undefined): string[] {
+function configWarnings(request: RetiredItems, file: string | undefined): string[] {
   const isRetired = (key: string, value: string) =>
-    retirables.some(({ option, nameOf }) => optionKey(option) === key && request[option].includes(nameOf(value)));
+    retirableOptions.some(({ option, nameOf }) => optionKey(option) === key && request[option].includes(nameOf(value)));
   return configuredValues(file)
     .filter(({ key, value }) => isRetired(key, value))
     .map(

@@ -6,9 +6,9 @@ import { awaitJoin } from '../cluster/state/joining';
 import { observed } from '../findings/finding';
 import { waitingFor } from '../host/waiting';
 import type { OptionTexts, SetupOptions } from '../options';
-import { takenText } from '../setup/known-options';
-import { addOptions, addSubcommand, givenTexts } from './command';
-import { Driver } from './driver';
+import { inheritedOptionsText } from '../setup/known-options';
+import { addOptions, addSubcommand, explicitOptions } from './command';
+import { ChangeRunner } from './driver';
 import { groupSetupOptions } from './help-groups';
 import type { Session } from './session';
 import { performSetup } from './setup-changes';
@@ -33,8 +33,8 @@ export function addRestoreCommand(program: Command): void {
   // A restore cannot change the address.
   command.options.find((option) => option.attributeName() === 'changeAddress')?.hideHelp();
   command.action((directory: string) => {
-    const [path, given] = [resolve(directory), givenTexts(command)];
-    return Driver.run(program.name(), given, (driver) =>
+    const [path, given] = [resolve(directory), explicitOptions(command)];
+    return ChangeRunner.run(program.name(), given, (driver) =>
       driver.exclusively(async (stop) => performSetup(driver, await optionsFor(path, given, driver.session, stop))),
     );
   });
@@ -51,6 +51,6 @@ async function optionsFor(
   if (backup) say(`the backup ${path} is intact; it was made on ${backup.node} at ${backup.created}`);
   await awaitJoin(say);
   return restoreOptions(source, given, ({ taken }) => {
-    for (const one of taken) say(observed(takenText(one)));
+    for (const one of taken) say(observed(inheritedOptionsText(one)));
   });
 }

@@ -1,29 +1,29 @@
-import { planOf } from '../backup/restore/plan';
+import { setupOrRestorePlan } from '../backup/restore/plan';
 import { groupId } from '../cluster/configuration/model';
 import { observed } from '../findings/finding';
 import { type Remedy, remedy } from '../findings/remedy';
 import { remedyLines } from '../findings/render';
 import { remountAdvice } from '../inspection/rules/mounts';
 import type { SetupOptions } from '../options';
-import { notJoined, outdatedText, staysStopped } from '../runner/membership';
+import { outdatedNodesText, pendingNodes, waitsForOtherNodes } from '../runner/membership';
 import { Refusal, XcatMissing } from '../runner/refusal';
 import { hasWork, performPlan } from '../runner/runner';
-import { type Preliminary, StepPlan } from '../runner/step';
-import { installMissingXcat, installTitle, type PreparedSetup, prepare, takesEmptyXcat } from '../setup/setup';
-import { attachedSet } from '../xcat/attached';
+import { StepPlan, type StoragePreparation } from '../runner/step';
+import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepare } from '../setup/setup';
+import { usedDataSet } from '../xcat/attached';
 import { installCommand } from '../xcat/installation';
-import { pathsDetachedBy, type SwitchedPath, withEffect } from './callers';
-import type { Change, Driver } from './driver';
+import { type AffectedDir, affectedDirs, pathsDetachedBy } from './callers';
+import type { ChangeRunner, PlannedChange } from './driver';
 import { firstStepAsJson, outcomeAsJson, planAsJson, runAsJson } from './json';
-import { describePlan, planLines, planQuestion } from './plan';
+import { confirmationPrompt, describePlan, planLines } from './plan';
 import { printed, proseWidth } from './terminal';
 
 /**
  * Plans and runs a set-up or a restore. Its steps can only be planned once xCAT is installed and the shared directory is mounted, so each
  * of those may come first as a change of its own. A dry run then shows only that.
  */
-export async function performSetup(driver: Driver, options: SetupOptions): Promise<void> {
-  const makePlan = () => prepare(options, planOf, driver.session.log);
+export async function performSetup(driver: ChangeRunner, options: SetupOptions): Promise<void> {
+  const makePlan = () => prepare(options, setupOrRestorePlan, driver.session.log);
   const first = await makePlan().catch(async (error: unknown) => {
     if (!(error instanceof XcatMissing) || options.xcatInstall === undefined) throw error;
     await driver.carryOut(installation(installCommand(options.xcatInstall)));
@@ -43,7 +43,7 @@ export async function performSetup(driver: Driver, options: SetupOptions): Promi
   }
 }
 
-function installation(words: readonly string[]): Change {
+function installation(words: readonly string[]): PlannedChange {
   const line = { id: 'xcat-install', title: installTitle, finding: StepPlan.todo(words.join(' ')) };
   const rest = 'the remaining steps are planned after xCAT is installed';
   return {
@@ -55,7 +55,7 @@ function installation(words: readonly string[]): Change {
   };
 }
 
-function preliminaryStep(step: Preliminary, directory: string): Change {
+function preliminaryStep(step: StoragePreparation, directory: string): PlannedChange {
   const { id, node, conclusion, finding } = step;
   const rest = conclusion ?? `the remaining steps are planned after ${directory} is mounted`;
   const { warnings = [] } = finding;
@@ -74,7 +74,7 @@ function preliminaryStep(step: Preliminary, directory: string): Change {
   };
 }
 
-async function runSteps(driver: Driver, prepared: PreparedSetup): Promise<void> {
+async function runSteps(driver: ChangeRunner, prepared: PreparedSetup): Promise<void> {
   const { checked, context } = prepared;
   const { stdout } = driver.session;
   const next = `\n${remedyLines(nextSteps(prepared), { label: 'Next: ', width: proseWidth(stdout) }).join('\n')}\n`;
@@ -99,20 +99,20 @@ async function runSteps(driver: Driver, prepared: PreparedSetup): Promise<void> 
   if (hasWork(checked)) driver.conclude(next);
 }
 
-function switchedPaths({ context: { options, mode, attachments, newShares } }: PreparedSetup): SwitchedPath[] {
+function switchedPaths({ context: { options, mode, attachments, newShares } }: PreparedSetup): AffectedDir[] {
   if (options.former) return pathsDetachedBy('pacemaker');
-  if (mode !== 'create') return withEffect('left-behind', newShares);
+  if (mode !== 'create') return affectedDirs('left-behind', newShares);
   // An interrupted run may have left the data attached.
-  if (attachedSet()) return pathsDetachedBy('command');
-  return withEffect(
+  if (usedDataSet()) return pathsDetachedBy('command');
+  return affectedDirs(
     'left-behind',
     attachments.map(({ path }) => path),
   );
 }
 
 function questionOf({ context }: PreparedSetup): string {
-  if (!takesEmptyXcat(context)) return planQuestion;
-  return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${planQuestion}`;
+  if (!hasNoComputeNodes(context)) return confirmationPrompt;
+  return `xCAT on ${context.node} has no nodes defined. Use its data for the management node anyway? ${confirmationPrompt}`;
 }
 
 function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['context']): string {
@@ -124,12 +124,12 @@ function nodeRoleText({ node, mode, records, options, isNew }: PreparedSetup['co
 
 /** What the administrator does next. */
 function nextSteps({ context }: PreparedSetup): Remedy {
-  const names = notJoined(context).join(', ');
+  const names = pendingNodes(context).join(', ');
   if (context.options.restore && context.registered) {
     const watch = remedy`the cluster starts the management node; watch it with ${{ command: 'xcatha-setup status' }}`;
     return [watch, names && `then run xcatha-setup on ${names}`];
   }
-  if (staysStopped(context)) {
+  if (waitsForOtherNodes(context)) {
     return [
       `xCAT, DNS and DHCP are off until ${names} has been set up too: run xcatha-setup there`,
       context.filesystem ? remountAdvice(context.filesystem, context.directory) : [],
@@ -138,7 +138,7 @@ function nextSteps({ context }: PreparedSetup): Remedy {
   }
   if (names) return `${names} cannot take over until it has been set up: run xcatha-setup there`;
   return (
-    outdatedText(context) ?? [
+    outdatedNodesText(context) ?? [
       ['show the active node', { status: true }],
       ['on the active node, check that xCAT responds', { command: 'lsxcatd -a' }],
       ['on each node, list what still needs attention', { command: 'xcatha-setup check' }],

@@ -3,14 +3,14 @@ import { awaitJoin } from '../cluster/state/joining';
 import { type Message, observed, reworded } from '../findings/finding';
 import type { OptionTexts, SetupOptions } from '../options';
 import { Refusal } from '../runner/refusal';
-import { completeOptions, takenText } from '../setup/known-options';
+import { completeOptions, inheritedOptionsText } from '../setup/known-options';
 import { lacksRequired, readOptions } from '../setup/read-options';
 import { withFormerAddress } from '../setup/resolve-options';
 import { addBackupCommand } from './backup';
 import { addCheckCommand } from './check';
-import { addOptions, givenTexts, newProgram, runProgram, usageError } from './command';
+import { addOptions, explicitOptions, newProgram, runProgram, usageError } from './command';
 import { addConfigFile } from './config-file';
-import { Driver } from './driver';
+import { ChangeRunner } from './driver';
 import { addGenerateCommand } from './generate';
 import { groupSetupOptions } from './help-groups';
 import { addRemoveCommands, addRetireCommand } from './remove';
@@ -84,8 +84,8 @@ export function setupCommand(): Command {
     throw error instanceof Refusal ? new Refusal(error.problems.map((one) => reworded(one, placed))) : error;
   };
   return program.action(() => {
-    const given = givenTexts(program);
-    return Driver.run(program.name(), given, (driver) => setUp(driver, given).catch(withLocations));
+    const given = explicitOptions(program);
+    return ChangeRunner.run(program.name(), given, (driver) => setUp(driver, given).catch(withLocations));
   });
 }
 
@@ -93,13 +93,13 @@ export function setupCommand(): Command {
 async function allOptions(given: OptionTexts, say: (message: Message) => void): Promise<SetupOptions> {
   await awaitJoin(say);
   const { texts, taken } = await completeOptions(given);
-  for (const one of taken) say(observed(takenText(one)));
+  for (const one of taken) say(observed(inheritedOptionsText(one)));
   if (lacksRequired(texts))
     say('found no earlier set-up; to take its options, run this as root on a node that has joined the cluster');
   return readOptions(texts);
 }
 
-async function setUp(driver: Driver, given: OptionTexts): Promise<void> {
+async function setUp(driver: ChangeRunner, given: OptionTexts): Promise<void> {
   const options = await allOptions(given, driver.session.say);
   await driver.exclusively(async () => performSetup(driver, await withFormerAddress(options)));
 }

@@ -1,6 +1,6 @@
 import type { Message } from '../findings/finding';
 import { plainWidth, render } from '../findings/render';
-import { writeOut } from '../host/files/output';
+import { writeFully } from '../host/files/output';
 import { waitingText } from '../host/waiting';
 import { errnoOf, messageOf } from '../ocf/failure';
 import { maskKeys, redact } from '../ocf/secrets';
@@ -47,7 +47,7 @@ export function coloured(terminal: Terminal, colour: keyof typeof codes, text: s
 }
 
 /** Writes a message of xcatha-setup to standard error, in a command that has no Session. */
-export function tell(message: Message, label = 'xcatha-setup: '): void {
+export function printToStderr(message: Message, label = 'xcatha-setup: '): void {
   waitingLine.beforeOutput('\n');
   process.stderr.write(maskKeys(printed(message, label, standardTerminal(process.stderr))));
 }
@@ -59,7 +59,7 @@ export function tell(message: Message, label = 'xcatha-setup: '): void {
 export function print(text: string): void {
   waitingLine.beforeOutput(text);
   try {
-    writeOut(1, text);
+    writeFully(1, text);
   } catch (error) {
     const hasHungUp = errnoOf(error) === 'EIO' && process.stdout.isTTY;
     if (errnoOf(error) !== 'EPIPE' && !hasHungUp) throw new Error(`cannot write the result: ${messageOf(error)}`);

@@ -45,6 +45,6 @@ export async function deletePropertySet(id: string, access: ClusterAccess = {}):
 }
 
 /** Deletes a set whose value `set` names this data set. @throws Failure `cluster-down`, `cluster-refused`. */
-export async function dropPropertySet(id: string, dataSet: string): Promise<void> {
+export async function deleteSetOfDataSet(id: string, dataSet: string): Promise<void> {
   if (readPropertySet(await queryCib(), id)?.set === dataSet) await deletePropertySet(id);
 }

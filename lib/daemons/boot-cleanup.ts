@@ -1,9 +1,9 @@
 import { undoNameEdits } from '../host/names/name-service';
 import { takeOverUnits } from '../host/programs/owned-units';
 import { disableAtBoot, stopUnit } from '../host/programs/units';
-import { remembersWithPrefix } from '../host/run-state';
-import { detach } from '../host/storage/attaching';
-import type { Attachment } from '../host/storage/attachment';
+import { hasStateWithPrefix } from '../host/run-state';
+import { detachPath } from '../host/storage/attaching';
+import type { SharedPath } from '../host/storage/attachment';
 import { configuredSettings } from '../inspection/facts/settings';
 import { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
@@ -11,11 +11,11 @@ import { messageOf } from '../ocf/failure';
 import { type Log, noLog } from '../ocf/log';
 import { savedCib } from '../pacemaker/access';
 import { unitsOf } from '../services/catalogue';
-import { roleFiles } from '../services/data/role-files';
+import { savedFiles } from '../services/data/role-files';
 import { cleanUpNfsAtBoot } from '../services/nfs/stop';
 import { ownedUnitNames } from '../services/selection';
-import { roleOwnedUnits } from '../services/unit-settings';
-import { servicesLeftToActiveNode } from './passive-node';
+import { unitsToManage } from '../services/unit-settings';
+import { activeOnlyServices } from './passive-node';
 
 /** The boot cleanup that xcatha-tidy.service runs before anything can use xCAT's data. Returns the exit code. */
 export async function runBootCleanup(say: (line: string) => void): Promise<number> {
@@ -37,18 +37,18 @@ const limitMs = 20_000;
  * shared directory and name resolution. It also puts the units back under cluster control, since that does not outlast a reboot. The shared
  * directory is not touched. Does nothing if an agent has been active since the boot. Returns the errors of the steps that failed.
  */
-export async function cleanUpAfterCrash(attachments: readonly Attachment[], log: Log): Promise<string[]> {
+export async function cleanUpAfterCrash(attachments: readonly SharedPath[], log: Log): Promise<string[]> {
   // The state of the flush report remains after a clean stop, so it does not count.
-  if (remembersWithPrefix('', 'xcatha-reported')) return [];
+  if (hasStateWithPrefix('', 'xcatha-reported')) return [];
   const deadline = Deadline.in(limitMs);
   const places = attachments.flatMap(({ path, source }) => [path, source]);
   const works = [
-    ...roleFiles.flatMap(({ restoreOwn }) => (restoreOwn ? () => restoreOwn.run({ deadline, log }) : [])),
-    ...[...attachments].reverse().map((attachment) => () => detach(attachment, deadline, log.warning)),
+    ...savedFiles.flatMap(({ restoreOwn }) => (restoreOwn ? () => restoreOwn.run({ deadline, log }) : [])),
+    ...[...attachments].reverse().map((attachment) => () => detachPath(attachment, deadline, log.warning)),
     undoNameEdits,
     () => cleanUpNfsAtBoot(places, deadline),
     // Do this now: during a takeover it is too late to reload systemd.
-    () => takeOverUnits(roleOwnedUnits(), deadline),
+    () => takeOverUnits(unitsToManage(), deadline),
     () => cancelStarts(deadline, log),
   ];
   const problems: string[] = [];
@@ -58,7 +58,7 @@ export async function cleanUpAfterCrash(attachments: readonly Attachment[], log:
 
 /** Disables the units that an xCAT command enabled just before a crash, or an upgrade at any time. */
 async function cancelStarts(deadline: Deadline, log: Log): Promise<void> {
-  const services = (await servicesLeftToActiveNode()).map((name) => ({ name, units: unitsOf(name) }));
+  const services = (await activeOnlyServices()).map((name) => ({ name, units: unitsOf(name) }));
   for (const unit of await disableAtBoot(ownedUnitNames(services), deadline)) {
     // systemd has already queued its start.
     await stopUnit(unit, deadline, 5000);

@@ -3,19 +3,19 @@ import { uptimeSeconds } from '../host/clock';
 import { bootId } from '../host/run-state';
 import { Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, messageOf, succeeds } from '../ocf/failure';
-import type { Answered } from '../readiness/answer';
-import { recallState, stateDirectory } from '../readiness/cache';
+import type { AnsweredRequests } from '../readiness/answer';
+import { loadCached, stateDirectory } from '../readiness/cache';
 import { refreshReport } from '../readiness/comparison/refresh';
 import {
   isIncomplete,
-  readDemands,
   readRequests,
+  readTestRequests,
   readVerdicts,
   staleSeconds,
   type Verdict,
 } from '../readiness/messages';
-import { attachedSet } from '../xcat/attached';
-import { listedSides, uncollectedFiles } from '../xcat/records/listings';
+import { usedDataSet } from '../xcat/attached';
+import { pathsWithListing, unmergedFilesText } from '../xcat/records/listings';
 import { isSetUp } from '../xcat/records/local-set';
 
 /** Seconds from the start of one test to the next. Including the waits for both nodes' timers, a fault is detected within five minutes. */
@@ -31,13 +31,13 @@ const firstRequestSeconds = 30;
 export async function runCompareTimer(say: (line: string) => void): Promise<void> {
   const duty = doDutyOfRole(say).catch((error: unknown) => say(messageOf(error)));
   await compareAndTest(say).finally(() => duty);
-  if (listedSides().some((side) => uncollectedFiles(side) === undefined))
-    await (await import('./late-files.js')).reportLateFiles(say);
+  if (pathsWithListing().some((side) => unmergedFilesText(side) === undefined))
+    await (await import('./late-files.js')).reportUnmergedFiles(say);
 }
 
 /** A passive node keeps its exports withdrawn. The active one does what the set-up of another node asks for. */
 async function doDutyOfRole(say: (line: string) => void): Promise<void> {
-  if (attachedSet() === undefined) return (await import('./passive-exports.js')).withdrawStaleExports(say);
+  if (usedDataSet() === undefined) return (await import('./passive-exports.js')).withdrawStaleExports(say);
   const { serveRequests: serve } = await import('../runner/relay/channel.js');
   await serve(async (node, request) => (await import('../setup/relay/requests.js')).handleRequest(node, request));
 }
@@ -47,7 +47,7 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
   attempt(() => mkdirSync(stateDirectory, { recursive: true, mode: 0o700 }));
   const deadline = Deadline.in(limitMs);
   const forTest = deadline.reserving(comparisonMs);
-  const attached = attachedSet();
+  const attached = usedDataSet();
   try {
     if (attached) await answerPassiveNodes(attached.since ?? 0, forTest);
     else await testIfDue(say, forTest);
@@ -58,15 +58,15 @@ async function compareAndTest(say: (line: string) => void): Promise<void> {
 
 async function testIfDue(say: (line: string) => void, deadline: Deadline): Promise<void> {
   const last = [...(await readVerdicts(deadline)).values()].find(({ boot }) => boot === bootId());
-  const demands = await readDemands(deadline);
-  if (!isTestDue(last, demands, uptimeSeconds())) return;
+  const demands = await readTestRequests(deadline);
+  if (!isReadinessTestDue(last, demands, uptimeSeconds())) return;
   // The test waits for the active node, and a check that has asked for a new listing must not wait for both.
   await succeeds(refreshReport(undefined, deadline));
   const checks = await import('../check/inspect.js');
   await (await import('../readiness/test.js')).testReadiness(checks, last, demands, say, deadline);
 }
 
-export function isTestDue(last: Verdict | undefined, demands: readonly string[], uptime: number): boolean {
+export function isReadinessTestDue(last: Verdict | undefined, demands: readonly string[], uptime: number): boolean {
   if (!last || isIncomplete(last) || demands.some((demand) => !last.demands.includes(demand))) return true;
   const isSettled = last.reasons.length === 0 && last.activeAt !== undefined;
   return uptime - last.uptime >= periodSeconds[isSettled ? 'ready' : 'notReady'];
@@ -74,7 +74,7 @@ export function isTestDue(last: Verdict | undefined, demands: readonly string[],
 
 async function answerPassiveNodes(activeSince: number, deadline: Deadline): Promise<void> {
   const isDone = async () => {
-    if (!attachedSet()) return true;
+    if (!usedDataSet()) return true;
     await answerIfAsked(activeSince, deadline);
     return Object.keys(answeredSince(activeSince)?.nodes ?? {}).length > 0;
   };
@@ -82,8 +82,8 @@ async function answerPassiveNodes(activeSince: number, deadline: Deadline): Prom
   await waitUntil(isDone, deadline.within(secondsLeft * 1000), 3000);
 }
 
-function answeredSince(activeSince: number): Answered | undefined {
-  const saved = recallState<Answered>('answered');
+function answeredSince(activeSince: number): AnsweredRequests | undefined {
+  const saved = loadCached<AnsweredRequests>('answered');
   return saved?.activeSince === activeSince ? saved : undefined;
 }
 

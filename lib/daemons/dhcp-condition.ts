@@ -1,6 +1,6 @@
 import { messageOf } from '../ocf/failure';
 import { correctDhcpConfiguration } from '../services/dhcp/configuration';
-import { servicesLeftToActiveNode } from './passive-node';
+import { activeOnlyServices } from './passive-node';
 
 /**
  * The ExecCondition of the DHCP server: exit code 1 makes systemd skip the start. Package upgrades start the server, and on Ubuntu so does
@@ -8,7 +8,7 @@ import { servicesLeftToActiveNode } from './passive-node';
  * An allowed start also gets the configuration of `backend` corrected. The units of earlier releases pass none, and run the role `dhcp`.
  */
 export async function dhcpConditionCode(say: (line: string) => void, backend?: string): Promise<0 | 1> {
-  const elsewhere = await servicesLeftToActiveNode().catch(() => undefined);
+  const elsewhere = await activeOnlyServices().catch(() => undefined);
   if (elsewhere?.includes('dhcpd')) {
     say('xcatha: not started, because this node is passive and the cluster runs DHCP on the active node');
     return 1;

@@ -1,22 +1,23 @@
-import { clusterSituation } from '../cluster/state/situation';
+import { readClusterStatus } from '../cluster/state/situation';
 import { replaceFile } from '../host/files/atomic-file';
 import { lockHolder } from '../host/lock';
 import { Journal, lockFile } from '../journal/journal';
-import { listedAttachments } from '../setup/steps/late-files';
-import { coveredWriters, localChangesText } from '../transfer/switch/covered';
-import { forgetListings, listingFiles, uncollectedFiles } from '../xcat/records/listings';
+import { pathsAwaitingMerge } from '../setup/steps/late-files';
+import { localChangesText, writersUnderMount } from '../transfer/switch/covered';
+import { forgetListings, listingFiles, unmergedFilesText } from '../xcat/records/listings';
 
 /**
  * Looks once at each path whose switch outlasted xcatha-setup, as soon as the group runs. Files that were written meanwhile are recorded
  * for `check`. Without any, the listing is dropped: what a passive node gets later, as from a package, is its own.
  */
-export async function reportLateFiles(say: (line: string) => void): Promise<void> {
+export async function reportUnmergedFiles(say: (line: string) => void): Promise<void> {
   const isSetupRunning = () => lockHolder(lockFile) !== undefined;
   const journal = Journal.read();
-  if (!journal || journal.unfinished || isSetupRunning() || (await clusterSituation()).activeNode === undefined) return;
-  for (const attachment of listedAttachments(journal.options.directory)) {
+  if (!journal || journal.unfinished || isSetupRunning() || (await readClusterStatus()).activeNode === undefined)
+    return;
+  for (const attachment of pathsAwaitingMerge(journal.options.directory)) {
     const { path, source } = attachment;
-    if (uncollectedFiles(path) !== undefined || coveredWriters(attachment).length > 0) continue;
+    if (unmergedFilesText(path) !== undefined || writersUnderMount(attachment).length > 0) continue;
     const files = await localChangesText(attachment);
     if (isSetupRunning()) return;
     forgetListings(files === undefined ? [source, path] : [source]);

@@ -9,9 +9,9 @@ import { clusterProperty, isTrue } from '../pacemaker/cib';
 import { enabledExports, withdrawExports } from '../services/nfs/exports';
 import { withNfsSaveLock } from '../services/nfs/saved-clients';
 import { stopServer } from '../services/nfs/server';
-import { exportsBelongToRole, hasExportsMark, nfs, reexport } from '../services/nfs/service';
-import { attachedSet } from '../xcat/attached';
-import { servicesLeftToActiveNode } from './passive-node';
+import { editedExports, exportsOnlyShared, nfs, reexport } from '../services/nfs/service';
+import { usedDataSet } from '../xcat/attached';
+import { activeOnlyServices } from './passive-node';
 
 const limitMs = 60_000;
 
@@ -25,18 +25,18 @@ export async function withdrawStaleExports(say: (line: string) => void): Promise
   const units = nfs.units();
   const [server] = units;
   if (server === undefined) return;
-  const isEnabledInVain = async () => hasExportsMark() && exportsBelongToRole() && isEnabledAtBoot(server, deadline);
+  const isEnabledInVain = async () => editedExports() && exportsOnlyShared() && isEnabledAtBoot(server, deadline);
   if (configuredExports().length + currentExports().length === 0 && !(await isEnabledInVain())) return;
   const places = await placesOfActiveNode();
   const isStale = ({ path }: NfsExport) => isBelow(path, places);
   // A start of the management node takes the lock before it installs its exports.
   await withNfsSaveLock(deadline, async () => {
-    if (places.length === 0 || attachedSet()) return;
+    if (places.length === 0 || usedDataSet()) return;
     const lines = enabledExports(places);
     if (lines.length > 0) await withdrawExports(places);
     for (const line of lines) say(`nfs: export withdrawn, because this node is passive: ${line}`);
     if (currentExports().some(isStale)) await reexport(deadline);
-    if (!(await isEnabledInVain()) || attachedSet()) return;
+    if (!(await isEnabledInVain()) || usedDataSet()) return;
     await stopServer(units, deadline);
     await disableAtBoot(units, deadline);
     say(`${server}: stopped, and disabled at boot; the cluster manages it`);
@@ -45,7 +45,7 @@ export async function withdrawStaleExports(say: (line: string) => void): Promise
 
 /** The paths that only another node may export. None while the site, or an interrupted set-up, is in charge of this node. */
 async function placesOfActiveNode(): Promise<string[]> {
-  if (Journal.read()?.unfinished || !(await servicesLeftToActiveNode()).includes('nfs')) return [];
+  if (Journal.read()?.unfinished || !(await activeOnlyServices()).includes('nfs')) return [];
   const cib = await savedCib();
   if (!cib || isTrue(clusterProperty(cib, 'maintenance-mode'))) return [];
   return configuredSettings(cib)?.attachments.flatMap(({ path, source }) => [path, source]) ?? [];

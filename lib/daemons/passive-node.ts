@@ -9,12 +9,12 @@ import { savedCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { ServiceName } from '../services/catalogue';
 import { requestedByParameters, serviceResources } from '../services/required/role-services';
-import { attachedSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached';
 import { isSetUp } from '../xcat/records/local-set';
 
 /** The services that the cluster runs elsewhere, if this is a passive node. Works before Pacemaker has started. Throws system errors. */
-export async function servicesLeftToActiveNode(): Promise<ServiceName[]> {
-  if (attachedSet() !== undefined || !isSetUp()) return [];
+export async function activeOnlyServices(): Promise<ServiceName[]> {
+  if (usedDataSet() !== undefined || !isSetUp()) return [];
   // A rollback or removal restarts the node's own services.
   if (lockHolder(lockFile) !== undefined) return [];
   if (!pacemakerRuns() && !(await isEnabledAtBoot('pacemaker', Deadline.in(10_000)))) return [];

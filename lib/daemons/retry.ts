@@ -1,10 +1,10 @@
 import { network, shareddata } from '../cluster/configuration/resources';
 import { retriedResources } from '../cluster/state/group';
-import { withFields } from '../host/files/json';
-import { recall, remember } from '../host/run-state';
+import { ifValid } from '../host/files/json';
+import { loadState, storeState } from '../host/run-state';
 import { exitReasons, idOfReason } from '../ocf/exit-reasons';
 import { ReturnCode } from '../ocf/return-codes';
-import { clusterAtRest, queryCib, runToolOk, thisNode } from '../pacemaker/access';
+import { queryCib, runToolOk, thisNode, waitForIdleCluster } from '../pacemaker/access';
 import { type ClusterState, clusterState, type ResourceStatus } from '../pacemaker/crm-mon';
 import { epochSecondsOf } from '../pacemaker/time';
 
@@ -38,11 +38,11 @@ export async function retryFailedResources(log: (line: string) => void): Promise
   const state = await clusterState(['--inactive', '--exclude=operations']).catch(() => undefined);
   if (!state || state.failCounts.length === 0) return;
   const [cib, node, now] = [await queryCib(), await thisNode(), Date.now() / 1000];
-  const earlier = withFields<Retries>(recall('retry'), { count: 'number', at: 'number' });
+  const earlier = ifValid<Retries>(loadState('retry'), { count: 'number', at: 'number' });
   const { bans, count } = dueRetry(state, retriedResources(cib), node, now, earlier);
   // A cluster that is not idle may still start the resource elsewhere.
-  if (bans.length === 0 || !(await clusterAtRest(1000))) return;
-  remember('retry', { count, at: now } satisfies Retries);
+  if (bans.length === 0 || !(await waitForIdleCluster(1000))) return;
+  storeState('retry', { count, at: now } satisfies Retries);
   for (const ban of bans) {
     const reason = ban.exitReason || 'no exit reason on record';
     log(`clearing the fail count of ${ban.resource} on ${ban.node}; the failure may be transient: ${reason}`);

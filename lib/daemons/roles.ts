@@ -22,11 +22,11 @@ const roles: Readonly<Record<string, Role>> = {
   },
   /** Reads a service's configuration, in a process that may hang. */
   async 'read-config'({ args: [request = ''], write }) {
-    write((await import('../services/faults/configuration.js')).serveConfiguration(request));
+    write((await import('../services/faults/configuration.js')).configReaderMain(request));
   },
   /** Announces a virtual address after the start of xcat-vip has returned. */
   async announce({ args }) {
-    await (await import('../host/network/neighbours.js')).announce(args);
+    await (await import('../host/network/neighbours.js')).announcerMain(args);
   },
   /** Reports when this node has flushed its writes, after a stop that could not release the owner record. */
   async written({ args: [directory = '', node = ''] }) {
@@ -82,17 +82,20 @@ const roles: Readonly<Record<string, Role>> = {
     for (const line of await (await import('../services/dns/addresses.js')).correctRunningDns()) say(line);
   },
   async 'unit-started'({ args: [unit = ''] }) {
-    await (await import('../services/actions/review-config.js')).afterUnitStart(unit);
+    await (await import('../services/actions/review-config.js')).execStartPostHook(unit);
   },
 
   // Started by a drill, to clean up if the drill is killed.
   async 'drill-guard'({ say }) {
-    await (await import('../failover/drill/guard.js')).guardDrill(say);
+    await (await import('../failover/drill/guard.js')).cleanUpAfterDrill(say);
   },
 };
 
 /** Runs the role that the first word names. Returns its exit code, or 2 for an unknown role. */
-export async function runRole([name = '', ...args]: readonly string[], write: RoleIo['write']): Promise<number> {
+export async function runInternalCommand(
+  [name = '', ...args]: readonly string[],
+  write: RoleIo['write'],
+): Promise<number> {
   const role = Object.hasOwn(roles, name) ? roles[name] : undefined;
   if (!role) return 2;
   return (await role({ args, write, say: (line) => write(`${maskKeys(line)}\n`) })) ?? 0;

@@ -27,7 +27,7 @@ const complaints: Readonly<Record<ServerEngine, readonly RegExp[]>> = {
 const dependsOnHost = /open shared library|parameter "(lc_\w+|\w*timezone|max_stack_depth)"/i;
 
 /** Returns "FILE:LINE: error" if `said` blames a file that both nodes share, and nothing in it depends on this host. @throws Failure `storage-*`. */
-export async function sharedMistake(
+export async function sharedConfigError(
   engine: ServerEngine,
   said: string,
   deadline: Deadline,

@@ -4,31 +4,31 @@ import { ownAddresses } from '../host/network/own-addresses';
 import { listeningPorts } from '../host/network/ports';
 import { errorLine } from '../host/programs/error-line';
 import { releaseUnits, takeOverUnits } from '../host/programs/owned-units';
-import { commandLine, isSuspended, killProcess, processesBelow } from '../host/programs/processes';
+import { commandLine, isSuspended, killProcess, processesWithCwdIn } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/units';
-import { ResourceMemory } from '../host/run-state';
-import { endStandstill, hasStalled, measuredLoad, noteStandstill, stallTimeoutMs } from '../host/standstill';
+import { PerResourceState } from '../host/run-state';
+import { clearStall, hasStalled, measuredLoad, recordStall, stallTimeoutMs } from '../host/standstill';
 import { sharedStorage } from '../host/storage/storage';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure, messageOf, type Problem } from '../ocf/failure';
 import {
-  attachedPlaces,
-  namesOfPath,
-  predatesSharedData,
+  attachedPathsAndSources,
+  isStorageResponsive,
+  pathAliases,
   requireOnSharedData,
-  sharedStorageAnswers,
+  startedBeforeAttach,
 } from '../xcat/attached';
 import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cfgloc';
 import { serverPathsOf } from '../xcat/database-servers';
 import { isSetUp } from '../xcat/records/local-set';
 import type { Database, DatabaseContext } from './database';
-import { decide, isWaitedFor } from './diagnosis';
+import { diagnoseDatabase, isStillUndecided } from './diagnosis';
 import {
-  observe,
-  pendingMistake,
-  progressOf,
-  queryWithLocks,
+  gatherServerFacts,
+  pendingConfigError,
+  progressMarker,
+  queryAndFindLocks,
   type ServerContext,
   type StartAttempt,
 } from './server-facts';
@@ -37,7 +37,7 @@ import type { Server, ServerKind } from './server-kind';
 /** The id that xcatha-setup gives the resource. */
 const registered = 'xcat-db';
 /** Records the server before start touches it, because stop must know it even when the storage is gone. */
-const memory = new ResourceMemory<Server & { readonly mistake?: string | undefined }>('db-server', registered, {
+const memory = new PerResourceState<Server & { readonly mistake?: string | undefined }>('db-server', registered, {
   unit: 'string',
   data: 'string',
 });
@@ -73,13 +73,13 @@ async function start(kind: ServerKind, action: DatabaseContext): Promise<void> {
   // A server that started before the virtual address will never listen on it, and one that started before the data was attached uses the
   // wrong data.
   const there = unitProcesses(server.unit);
-  const mayStay = there.length > 0 && !there.some(predatesSharedData);
-  const found = mayStay ? decide(await observe(connection, context)) : undefined;
+  const mayStay = there.length > 0 && !there.some(startedBeforeAttach);
+  const found = mayStay ? diagnoseDatabase(await gatherServerFacts(connection, context)) : undefined;
   if (found?.row.start === 'waits') await waitForTables(connection, { began: Date.now() }, context);
   else if (!mayStay || found) {
     await shutDownServer(kind, server, deadline);
-    const { awaitDatabaseFiles } = await import('../host/storage/delegations.js');
-    await awaitDatabaseFiles(server.data, deadline);
+    const { recallDatabaseDelegations } = await import('../host/storage/delegations.js');
+    await recallDatabaseDelegations(server.data, deadline);
     await kind.requireFittingVersion(server, context);
     await kind.removeStaleFiles?.(server, context);
     await chownData(context);
@@ -139,14 +139,14 @@ async function waitForTables(connection: DatabaseConnection, tried: StartAttempt
   const { host, port } = connection;
   for (;;) {
     const listens = listeningPorts().has('tcp', port);
-    const facts = await observe(connection, context, tried);
+    const facts = await gatherServerFacts(connection, context, tried);
     const { id, message } = facts.problem ?? {};
     const lacksAddress = familyOf(host) !== undefined && !ownAddresses().some((own) => sameIp(own, host));
     if (listens && (id === 'db-silent' || (id === 'db-waits' && lacksAddress))) {
       const text = `${kind.name} listens on tcp port ${port} but does not answer at ${host}: ${message}`;
       throw new Failure('db-not-on-vip', `${text}; check ${kind.listenSetting}`);
     }
-    const diagnosis = decide(facts);
+    const diagnosis = diagnoseDatabase(facts);
     if (!diagnosis) return;
     // A server that has yet to open its port refuses the connection. Another query might exceed the deadline.
     const waits = diagnosis.row.start === 'waits' || id === 'db-silent';
@@ -161,7 +161,7 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
   const units = new Set([...(started ? [started.unit] : []), ...unitsOnSharedData(kind)]);
   // Leave the servers of other resources alone.
   for (const { unit } of memory.all(resource)) units.delete(unit);
-  const storageAnswers = units.size === 0 || (await sharedStorageAnswers());
+  const storageAnswers = units.size === 0 || (await isStorageResponsive());
   for (const unit of units) {
     // On dead storage a clean shutdown would block in a write, and then survive even SIGKILL. Kill the server instead: it recovers its log
     // at the next start.
@@ -181,7 +181,7 @@ async function stop(kind: ServerKind, { resource = registered, deadline, log }: 
 
 /** Returns the running servers that use the management node's data. Other servers on this node are not ours. */
 function unitsOnSharedData(kind: ServerKind): string[] {
-  const inside = new Set(processesBelow(attachedPlaces()));
+  const inside = new Set(processesWithCwdIn(attachedPathsAndSources()));
   return kind.runningUnits().filter((unit) => unitProcesses(unit).some((pid) => inside.has(pid)));
 }
 
@@ -197,11 +197,11 @@ async function shutDownServer(
 ): Promise<void> {
   // A stopped process (SIGSTOP) reacts to no signal but SIGKILL.
   const hangs = unitProcesses(unit).some(isSuspended) || hasStalled('database');
-  endStandstill('database');
+  clearStall('database');
   if (hangs || wasKilled) await stopUnit(unit, deadline, hungMs);
   else await stopUnit(unit, deadline, deadline.remaining() * gracefulFraction, kind.immediateStopSignal);
   if (data === undefined) return;
-  const holders = () => processesBelow(namesOfPath(data)).filter((pid) => kind.isServer(commandLine(pid)));
+  const holders = () => processesWithCwdIn(pathAliases(data)).filter((pid) => kind.isServer(commandLine(pid)));
   for (const pid of holders()) killProcess(pid);
   if (await waitUntil(() => holders().length === 0, deadline.reserving(500).within(stallTimeoutMs()))) return;
   const pids = holders().join(', ');
@@ -221,35 +221,35 @@ async function monitor(
   const server = memory.recall(resource);
   if (!server) throw new Failure('db-down', `${kind.name} was not started on this node`);
   const context = { ...action, kind, server };
-  let facts = await observe(connection, context);
+  let facts = await gatherServerFacts(connection, context);
   // After a repair the server is still down for that mistake, and nothing else would start it.
   if (facts.problem?.id === 'db-down') facts = { ...facts, mistake: facts.mistake ?? server.mistake };
   if (connection && facts.mistake) {
     const { isUnmanaged } = await import('../pacemaker/fencing/node-state.js');
     if (!(await isUnmanaged(resource, deadline))) {
       const tried = await tryStart({ ...context, deadline: deadline.within(deadline.remaining() / 2) });
-      facts = await observe(connection, context, tried);
+      facts = await gatherServerFacts(connection, context, tried);
     }
   }
   if (facts.mistake !== server.mistake) attempt(() => memory.remember(resource, { ...server, mistake: facts.mistake }));
-  if (connection && !facts.problem) facts = { ...facts, mistake: await pendingMistake(connection, context) };
-  const isTimed = isWaitedFor(facts) && !facts.lock;
-  if (connection && !isTimed) endStandstill('database');
-  const standstill = isTimed ? noteStandstill('database', progressOf(context)) : undefined;
-  const diagnosis = decide({ ...facts, standstill, load: facts.problem && measuredLoad() });
+  if (connection && !facts.problem) facts = { ...facts, mistake: await pendingConfigError(connection, context) };
+  const isTimed = isStillUndecided(facts) && !facts.lock;
+  if (connection && !isTimed) clearStall('database');
+  const standstill = isTimed ? recordStall('database', progressMarker(context)) : undefined;
+  const diagnosis = diagnoseDatabase({ ...facts, standstill, load: facts.problem && measuredLoad() });
   if (diagnosis?.row.monitor === 1) throw new Failure(diagnosis.id, diagnosis.message);
   return diagnosis;
 }
 
 /** What the server that the cluster has started on this node would reject at its next start. */
-export async function mistakeOfStarted(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
+export async function liveConfigError(kind: ServerKind, connection: DatabaseConnection, context: DatabaseContext) {
   const server = memory.recall(registered);
-  return server && pendingMistake(connection, { ...context, kind, server });
+  return server && pendingConfigError(connection, { ...context, kind, server });
 }
 
 async function whyWaiting(kind: ServerKind, context: DatabaseContext): Promise<Problem | undefined> {
   try {
-    const { problem, lock } = await queryWithLocks(kind, await xcatConnection(context.deadline), context, true);
+    const { problem, lock } = await queryAndFindLocks(kind, await xcatConnection(context.deadline), context, true);
     if (lock) return { id: 'db-locked', message: lock };
     if (!problem || ['db-access', 'db-connections', 'db-tables'].includes(problem.id)) return undefined;
     return { id: 'xcatd-waits', message: `xcatd waits for its database (see xcat-db): ${problem.message}` };

@@ -1,4 +1,4 @@
-import type { Standstill } from '../host/standstill';
+import type { StallDuration } from '../host/standstill';
 import { type Diagnosis, firstMatch, type Row } from '../ocf/decision-table';
 import type { ReasonId } from '../ocf/exit-reasons';
 import type { Problem } from '../ocf/failure';
@@ -18,7 +18,7 @@ export interface DatabaseFacts {
   /** The session that holds up xCAT's queries, and the command that ends it. */
   readonly lock?: string | undefined;
   /** For how long it has made no progress. A start does not time that, because a recovery may take all of its timeout. */
-  readonly standstill?: Standstill | undefined;
+  readonly standstill?: StallDuration | undefined;
   /** What was measured on this host during a wait. */
   readonly load?: string | undefined;
 }
@@ -32,12 +32,12 @@ interface DatabaseRow extends Row<DatabaseFacts> {
 const is = (problem: Problem | undefined, ...ids: ReasonId[]) => problem && ids.includes(problem.id) && problem;
 
 /** Whether the server has given neither an answer nor evidence of a failure. */
-export function isWaitedFor({ problem, isRestarting }: DatabaseFacts): boolean {
+export function isStillUndecided({ problem, isRestarting }: DatabaseFacts): boolean {
   return problem !== undefined && Boolean(isRestarting || is(problem, 'db-waits', 'db-starting'));
 }
 
 /** The first row that applies is the diagnosis. If none does, the server is healthy. */
-export const databaseTable: readonly DatabaseRow[] = [
+export const diagnosisTable: readonly DatabaseRow[] = [
   {
     when: 'A query waits for a lock',
     monitor: 190,
@@ -50,7 +50,7 @@ export const databaseTable: readonly DatabaseRow[] = [
     monitor: 1,
     start: 'fails',
     ids: ['db-silent'],
-    reason: (facts) => isWaitedFor(facts) && facts.standstill?.isTooLong && waitText(facts),
+    reason: (facts) => isStillUndecided(facts) && facts.standstill?.isTooLong && waitText(facts),
   },
   {
     when: 'It is recovering, or systemd is starting or stopping it',
@@ -93,6 +93,6 @@ function waitText({ name, problem, isRestarting, standstill, load }: DatabaseFac
 }
 
 /** Returns the diagnosis, or undefined if the server is healthy. */
-export function decide(facts: DatabaseFacts): Diagnosis<DatabaseRow> | undefined {
-  return firstMatch(databaseTable, facts);
+export function diagnoseDatabase(facts: DatabaseFacts): Diagnosis<DatabaseRow> | undefined {
+  return firstMatch(diagnosisTable, facts);
 }

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { failureCause, run, runOk } from '../host/programs/run';
-import { isOlder } from './server-kind';
+import { isOlderVersion } from './server-kind';
 
 // A dump may have to be loaded on a host with older packages than the one that wrote it.
 
@@ -36,7 +36,7 @@ const mariadbFeatures = [
 
 /** Returns why a dump cannot be loaded into the `installed` series, if so. Most dumps from a newer series can be. @throws Error. */
 export async function mariadbDumpProblem(file: string, saved: string, installed: string): Promise<string | undefined> {
-  for (const [pattern, since] of mariadbFeatures.filter(([, first]) => isOlder(installed, first))) {
+  for (const [pattern, since] of mariadbFeatures.filter(([, first]) => isOlderVersion(installed, first))) {
     const [found] = await search(file, `^(CREATE |ALTER |/\\*!|\\) ENGINE|  \`).*?\\K${pattern}`, '--max-count=1');
     if (found !== undefined)
       return `it uses ${found.replace(/^` |\($/g, '')}, which MariaDB has since ${since}, and this node has ${installed}: install MariaDB ${saved}`;
@@ -50,7 +50,7 @@ export async function postgresqlDumpProblem(
   saved: string,
   installed: string,
 ): Promise<string | undefined> {
-  if (isOlder(installed, saved))
+  if (isOlderVersion(installed, saved))
     return `it is from PostgreSQL ${saved}, and this node has ${installed}: install version ${saved} or later`;
   const statements = await search(file, '^CREATE DATABASE .* WITH TEMPLATE = template0 .*');
   const locales = statements

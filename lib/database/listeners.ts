@@ -16,7 +16,7 @@ export function listensOn(listeners: readonly string[], ip: string): boolean {
  * Returns the listeners that work on both nodes: each one in a network with virtual addresses is replaced by those, and the main address
  * is added. Others stay, and the server is opened to no further network.
  */
-export async function withVirtualListeners(
+export async function virtualListenAddresses(
   listeners: readonly string[],
   virtual: VirtualAddresses,
   deadline: Deadline,
@@ -29,7 +29,7 @@ export async function withVirtualListeners(
     wanted.push(...(beside.length > 0 ? beside.map(({ ip }) => ip) : [listener]));
   }
   const [main] = virtual;
-  if (main && !listensOn(wanted, main.ip)) return withVirtualListeners([...wanted, main.ip], virtual, deadline);
+  if (main && !listensOn(wanted, main.ip)) return virtualListenAddresses([...wanted, main.ip], virtual, deadline);
   return [...new Set(wanted)];
 }
 

@@ -10,7 +10,7 @@ import { type ServerEngine, serverPathsOf } from '../xcat/database-servers';
 import { configurationDirectory, type DatabaseEngine } from '../xcat/layout';
 import { serverKinds } from './engines';
 import type { FileLocation } from './provision';
-import { provisionFor } from './provisions';
+import { provisionerFor } from './provisions';
 
 /** Where to inspect the database, and which paths move with the management node. */
 export interface DatabaseLayout {
@@ -35,15 +35,15 @@ const holdsNoData = /^(log|pg_log|pg_stat_tmp|pgsql_tmp)$|\.(log|err|pid|sock|cr
 const walkLimitMs = 30_000;
 
 /** The files of xCAT's database that the other node would not have. @throws Failure `db-no-server`, `db-provision`, `storage-*`. */
-export async function filesOutside(layout: DatabaseLayout, deadline: Deadline): Promise<FileLocation[]> {
+export async function unsharedFiles(layout: DatabaseLayout, deadline: Deadline): Promise<FileLocation[]> {
   const { engine, directory } = layout;
   if (engine === 'sqlite') {
     const links = await linksBelow([configurationDirectory], directory, deadline);
     const tables = links.filter(({ path }) => path.endsWith('.sqlite')).map(({ path }) => ({ what: 'table', path }));
-    return selectOutside([...(await sqliteDirectory(directory, deadline)), ...tables], links, layout);
+    return unsharedLocations([...(await sqliteDirectory(directory, deadline)), ...tables], links, layout);
   }
   const links = await linksBelow(serverPathsOf(engine).shared, directory, deadline);
-  return selectOutside(await serverLocations(engine, layout, deadline), links, layout);
+  return unsharedLocations(await serverLocations(engine, layout, deadline), links, layout);
 }
 
 /** For messages: `/srv/wal (symbolic link /var/lib/pgsql/data/pg_wal), ...`. */
@@ -53,7 +53,7 @@ export function locationsText(locations: readonly FileLocation[]): string {
 }
 
 /** Follows `links` from `locations`, and returns the places that are reached outside the shared paths and the shared directory. */
-export function selectOutside(
+export function unsharedLocations(
   locations: readonly FileLocation[],
   links: readonly DatabaseLink[],
   { sharedPaths, directory }: Pick<DatabaseLayout, 'sharedPaths' | 'directory'>,
@@ -90,7 +90,7 @@ async function serverLocations(
   { directory, isLocal }: DatabaseLayout,
   deadline: Deadline,
 ): Promise<FileLocation[]> {
-  const provision = provisionFor(engine);
+  const provision = provisionerFor(engine);
   if (isLocal || directory === undefined) return provision.fileLocations(deadline);
   const servers = await serverKinds[engine].dataBelow(directory, deadline);
   const data = servers.map(({ data: path }) => ({ what: 'data directory', path }));

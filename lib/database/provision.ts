@@ -33,7 +33,7 @@ export interface FileLocation {
  * Prepares a database server for xCAT during the set-up. It does the work of pgsqlsetup and mysqlsetup (docs/xcat.md, section 3), but in
  * steps that can be killed and repeated, without passwords in arguments, and on current releases.
  */
-export interface Provision {
+export interface ServerProvisioner {
   /** The name of xCAT's account, as in xCAT's own set-up programs. */
   readonly account: string;
   /** The variable that xCAT's own set-up program takes its password from. */

@@ -2,16 +2,16 @@ import type { ServerEngine } from '../xcat/database-servers';
 import type { DatabaseEngine } from '../xcat/layout';
 import { mariadbProvision } from './mariadb/provision';
 import { postgresqlProvision } from './postgresql/provision';
-import type { Provision } from './provision';
+import type { ServerProvisioner } from './provision';
 
-const provisions: Readonly<Record<ServerEngine, Provision>> = {
+const provisions: Readonly<Record<ServerEngine, ServerProvisioner>> = {
   postgresql: postgresqlProvision,
   mariadb: mariadbProvision,
 };
 
 /** Returns an engine's provisioning, or undefined for SQLite, which has no server. */
-export function provisionFor(engine: ServerEngine): Provision;
-export function provisionFor(engine: DatabaseEngine): Provision | undefined;
-export function provisionFor(engine: DatabaseEngine): Provision | undefined {
+export function provisionerFor(engine: ServerEngine): ServerProvisioner;
+export function provisionerFor(engine: DatabaseEngine): ServerProvisioner | undefined;
+export function provisionerFor(engine: DatabaseEngine): ServerProvisioner | undefined {
   return engine === 'sqlite' ? undefined : provisions[engine];
 }

@@ -6,7 +6,7 @@ import { Deadline } from '../ocf/deadline';
 import { redact } from '../ocf/secrets';
 import { type ServerEngine, sharedConfigurationOf } from '../xcat/database-servers';
 import { mariadbDumpProblem, portableMariadbDump, postgresqlDumpProblem } from './dump-compatibility';
-import { sql as mariadbSql } from './mariadb/provision';
+import { runSql as mariadbSql } from './mariadb/provision';
 import { runMariadb } from './mariadb/server';
 import { pgdgProgram, pgdgVersionOf, psqlProgram } from './postgresql/installed-servers';
 import { asPostgres, localServer, xcatConnection } from './postgresql/provision';

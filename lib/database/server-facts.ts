@@ -1,12 +1,12 @@
-import { commandLine, hasThreadIn, isSuspended, withoutChildren, workDone } from '../host/programs/processes';
+import { anyThreadIs, commandLine, cpuAndIo, isSuspended, topLevelPids } from '../host/programs/processes';
 import { run } from '../host/programs/run';
 import { lastRunText, recentLogMs, unitError } from '../host/programs/unit-log';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { raceTimeout } from '../ocf/deadline';
 import { commandMark, type Problem } from '../ocf/failure';
-import { isStorageWaiting } from '../xcat/attached';
+import { hasPendingStorageRequest } from '../xcat/attached';
 import type { DatabaseConnection } from '../xcat/cfgloc';
-import { sharedMistake } from './config-mistakes';
+import { sharedConfigError } from './config-mistakes';
 import type { DatabaseContext } from './database';
 import type { DatabaseFacts } from './diagnosis';
 import { querySiteTable, type Server, type ServerKind } from './server-kind';
@@ -28,7 +28,7 @@ export interface StartAttempt {
 }
 
 /** Looks at a server. Without a `connection` it sends no query, and runs no program unless the server is down. */
-export async function observe(
+export async function gatherServerFacts(
   connection: DatabaseConnection | undefined,
   context: ServerContext,
   start?: StartAttempt,
@@ -40,7 +40,7 @@ export async function observe(
     if (main === undefined) return 'down';
     const hung: Problem = { id: 'db-hung', message: `${name} hangs: its process ${main} is stopped (SIGSTOP)` };
     if (isSuspended(main)) return { name, problem: hung };
-    return { name, ...(connection && (await queryWithLocks(kind, connection, context))) };
+    return { name, ...(connection && (await queryAndFindLocks(kind, connection, context))) };
   };
   const first = await look();
   if (first !== 'down' && first.problem?.id !== 'db-silent') return first;
@@ -53,11 +53,11 @@ export async function observe(
 }
 
 function mainProcess({ kind, server }: ServerContext): number | undefined {
-  return withoutChildren(unitProcesses(server.unit)).find((pid) => kind.isServer(commandLine(pid)));
+  return topLevelPids(unitProcesses(server.unit)).find((pid) => kind.isServer(commandLine(pid)));
 }
 
 /** Reads xCAT's site table. If that takes long, asks for locks while the query is still among the waiting ones. */
-export async function queryWithLocks(
+export async function queryAndFindLocks(
   kind: ServerKind,
   connection: DatabaseConnection,
   context: DatabaseContext,
@@ -95,8 +95,8 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
   const error = await unitError(unit, start?.began ?? Date.now() - recentLogMs, deadline, logFile);
   // Only a start reads pg_hba.conf.
   const mistake =
-    (await sharedMistake(engine, objection, deadline)) ??
-    (await sharedMistake(engine, `${await lastRunText(unit, deadline, start?.began)}\n${logFile}`, deadline));
+    (await sharedConfigError(engine, objection, deadline)) ??
+    (await sharedConfigError(engine, `${await lastRunText(unit, deadline, start?.began)}\n${logFile}`, deadline));
   const down = `${name} (unit ${unit}) ${start ? 'exited after it started' : 'does not run'}`;
   // A unit that is masked or unknown logs nothing.
   const problem: Problem = /No space left on device|disk (is )?full/i.test(error)
@@ -106,23 +106,23 @@ async function whyDown({ kind, server, deadline }: ServerContext, start?: StartA
 }
 
 /** What a running server would reject at its next start. */
-export async function pendingMistake(connection: DatabaseConnection, context: ServerContext) {
+export async function pendingConfigError(connection: DatabaseConnection, context: ServerContext) {
   const { kind, server, deadline } = context;
   const [checked, asked] = await Promise.all([
     kind.checkConfig(server, deadline),
     kind.mistakesQuery && kind.adminQuery(kind.mistakesQuery, connection, context),
   ]);
-  return sharedMistake(kind.engine, `${checked}\n${asked ? asked.stdout : ''}`, deadline);
+  return sharedConfigError(kind.engine, `${checked}\n${asked ? asked.stdout : ''}`, deadline);
 }
 
 /**
  * A text that changes when the server works. It counts megabytes, because a hung server still wakes up now and then, and forks for our own
  * queries. While the server lacks a processor or its storage, the text differs every time: a restart would not help.
  */
-export function progressOf(context: ServerContext): string {
+export function progressMarker(context: ServerContext): string {
   const [main, pids] = [mainProcess(context), unitProcesses(context.server.unit)];
-  if (pids.some((pid) => hasThreadIn(pid, 'R')) || isStorageWaiting()) return `at ${Date.now()}`;
+  if (pids.some((pid) => anyThreadIs(pid, 'R')) || hasPendingStorageRequest()) return `at ${Date.now()}`;
   // A parent inherits the counters of its children when they end.
   const workers = pids.length > 1 ? pids.filter((pid) => pid !== main) : pids;
-  return `${main} ${workers.reduce((sum, pid) => sum + Math.floor(workDone(pid) / 2 ** 20), 0)}`;
+  return `${main} ${workers.reduce((sum, pid) => sum + Math.floor(cpuAndIo(pid) / 2 ** 20), 0)}`;
 }

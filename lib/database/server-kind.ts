@@ -102,6 +102,6 @@ export async function riskySettings(
   return code === 0 ? stdout.split('\n').filter(Boolean) : [];
 }
 
-export function isOlder(version: string, other: string): boolean {
+export function isOlderVersion(version: string, other: string): boolean {
   return /^\d/.test(version) && version.localeCompare(other, 'en', { numeric: true }) < 0;
 }

@@ -1,9 +1,9 @@
-import { cleanupOf, groupId } from '../cluster/configuration/model';
+import { cleanupRemedy, groupId } from '../cluster/configuration/model';
 import { isSameMove, type MoveConstraint, moveConstraints, otherMoveFinding } from '../cluster/state/group';
 import { isStarted, type ResourceStatus } from '../cluster/state/situation';
 import { failureOf, problem } from '../findings/finding';
 import { remedy, showFailures } from '../findings/remedy';
-import { forget, recall, remember } from '../host/run-state';
+import { dropState, loadState, storeState } from '../host/run-state';
 import { Deadline } from '../ocf/deadline';
 import { type Failure, messageOf } from '../ocf/failure';
 import { type ClusterAccess, queryCib, runTool, runToolOk, toolFailure } from '../pacemaker/access';
@@ -38,18 +38,18 @@ interface Noted extends OwnConstraint {
 }
 
 /** Notes that this constraint is about to be set. Throws system errors. */
-export function noteConstraint({ resource, way, node }: OwnConstraint, now: number): void {
-  remember(note, { resource, way, node, asked: now } satisfies Noted);
+export function recordConstraint({ resource, way, node }: OwnConstraint, now: number): void {
+  storeState(note, { resource, way, node, asked: now } satisfies Noted);
 }
 
 /** Whether a run on this node may have set a constraint that it has not cleared. */
-export function hasNotedConstraint(): boolean {
-  return recall(note) !== undefined;
+export function hasRecordedConstraint(): boolean {
+  return loadState(note) !== undefined;
 }
 
 /** Whether this constraint was left by a killed run on this node. The expiry time tells it from a later one for the same move. */
 function isLeftHere(constraint: MoveConstraint): boolean {
-  const noted = recall(note) as Noted | undefined;
+  const noted = loadState(note) as Noted | undefined;
   if (noted === undefined || constraint.ends === undefined || !isSameMove(noted, constraint)) return false;
   return Math.abs(constraint.ends - lifetimeSeconds - noted.asked) <= toleranceSeconds;
 }
@@ -88,30 +88,30 @@ export function moveCommand({ resource, way, node }: OwnConstraint): string[] {
 export async function requestMove(own: OwnConstraint): Promise<void> {
   // Somebody else may have begun a move meanwhile.
   requireNoOtherMove(classifyMoves(await queryCib()).others);
-  noteConstraint(own, Date.now() / 1000);
+  recordConstraint(own, Date.now() / 1000);
   const [program = '', ...args] = moveCommand(own);
   const result = await runTool(program, args, {}, { timeoutMs: askMs });
   if (result.code === 0) return;
   if (result.code === alreadyThere) {
-    forget(note);
-    throw alreadyThereFailure(own.node);
+    dropState(note);
+    throw alreadyOnNodeFailure(own.node);
   }
   await clearMove(own); // the constraint may have been set although the command failed
   throw toolFailure(program, result);
 }
 
 /** The failure for a group that is already on the node but not fully started, which a move cannot repair. */
-export function alreadyThereFailure(node: string, resources: readonly ResourceStatus[] = []): Failure {
+export function alreadyOnNodeFailure(node: string, resources: readonly ResourceStatus[] = []): Failure {
   const missing = resources.filter((resource) => !isStarted(resource));
   const how = missing.map(({ id, role, failed }) => (failed ? `${id} has failed` : `${id} is ${role}`));
   const what = how.length > 0 ? `${how.join(', ')} there` : 'a resource is not started there yet';
   const ids = missing.map(({ id }) => id);
-  const advice = remedy`wait until the cluster is done: ${{ command: 'crm_resource --wait' }}; or see why: ${showFailures}; and then ${cleanupOf(ids)}`;
+  const advice = remedy`wait until the cluster is done: ${{ command: 'crm_resource --wait' }}; or see why: ${showFailures}; and then ${cleanupRemedy(ids)}`;
   return failureOf('already-there', problem(`${node} already has ${groupId}, but ${what}`, advice));
 }
 
 /** Detects another move that began at the same instant. Both are then abandoned. @throws Failure `failover-failed`. */
-export async function requireOnlyMove(own: OwnConstraint): Promise<void> {
+export async function requireNoConcurrentMove(own: OwnConstraint): Promise<void> {
   const other = classifyMoves(await queryCib()).others.find((constraint) => !isSameMove(constraint, own));
   if (other) throw failureOf('failover-failed', otherMoveFinding(other));
 }
@@ -134,7 +134,7 @@ export async function clearMove(own: OwnConstraint): Promise<void> {
     await clearConstraint(own, access);
     const left = moveConstraints(await queryCib(access)).find((constraint) => isSameMove(constraint, own));
     if (left) throw new Error(`${left.id} is still there`);
-    forget(note);
+    dropState(note);
   } catch (error) {
     const advice = [`${groupId} cannot fail over until you run`, { command: clearCommand(own).join(' ') }];
     throw failureOf('constraint-stays', problem(`the move constraint was not cleared (${messageOf(error)})`, advice));

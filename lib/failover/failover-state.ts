@@ -1,23 +1,23 @@
 import { groupId } from '../cluster/configuration/model';
-import { type MoveConstraint, registeredParameters, stoppedOnPurpose } from '../cluster/state/group';
+import { disabledResourceIds, type MoveConstraint, registeredParameters } from '../cluster/state/group';
 import { failureOf, headed, mergeFindings } from '../findings/finding';
-import { answersTo, valueIfKnown } from '../inspection/fact';
+import { runQueries, valueIfKnown } from '../inspection/fact';
 import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
-import type { Forecast } from '../inspection/facts/forecast';
-import { siteQuestions } from '../inspection/questions';
+import type { Simulation } from '../inspection/facts/forecast';
+import { factQueries } from '../inspection/questions';
 import {
+  failoverTargets,
   groupObstacles,
   type Obstacle,
   startObstacle,
-  successors,
   takeoverObstacles,
 } from '../inspection/rules/takeover-obstacles';
 import { type DataFacts, startObstacles } from '../inspection/rules/unfinished-data';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
-import { alreadyThereFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
-import type { Direction } from './plan';
+import { alreadyOnNodeFailure, classifyMoves, type Moves, requireNoOtherMove } from './constraint';
+import type { FailoverAction } from './plan';
 
 /** The cluster's state, move constraints and resource parameters before a failover. */
 export interface FailoverState extends Cluster, Moves {
@@ -30,7 +30,7 @@ export interface FailoverState extends Cluster, Moves {
 
 /** Queries the cluster. @throws Failure `cluster-down`, `cluster-refused`, `not-set-up` if the group is not registered. */
 export async function readFailoverState(deadline: Deadline): Promise<FailoverState> {
-  const site = siteQuestions(deadline);
+  const site = factQueries(deadline);
   const cluster = requiredCluster(await site.cluster());
   const parameters = registeredParameters(cluster.cib);
   if (!parameters) {
@@ -39,8 +39,8 @@ export async function readFailoverState(deadline: Deadline): Promise<FailoverSta
   const { role, settings, storage, unfinished } = site;
   const isDown = cluster.situation.resources.every(({ nodes }) => nodes.length === 0);
   const data =
-    isDown || stoppedOnPurpose(cluster.cib).length > 0
-      ? await answersTo({ cluster: site.cluster, role, settings, storage, unfinished })
+    isDown || disabledResourceIds(cluster.cib).length > 0
+      ? await runQueries({ cluster: site.cluster, role, settings, storage, unfinished })
       : undefined;
   const hasServer = cluster.situation.activeNode !== undefined && (await settings())?.database !== 'sqlite';
   const answer = hasServer ? valueIfKnown(await site.databaseAnswer()) : undefined;
@@ -50,13 +50,13 @@ export async function readFailoverState(deadline: Deadline): Promise<FailoverSta
 }
 
 /** Returns other users' move constraints that conflict with the requested direction. */
-export function opposingMoves({ node, others }: FailoverState, direction: Direction): MoveConstraint[] {
+export function conflictingMoves({ node, others }: FailoverState, direction: FailoverAction): MoveConstraint[] {
   const wantsItHere = (constraint: MoveConstraint) => (constraint.way === 'to') === (constraint.node === node);
   return others.filter((constraint) => wantsItHere(constraint) !== (direction === 'activate'));
 }
 
 /** Whether there is nothing to do: all resources run on this node (activate), or none does (deactivate). */
-export function isAsWanted({ node, situation }: FailoverState, direction: Direction): boolean {
+export function isInTargetState({ node, situation }: FailoverState, direction: FailoverAction): boolean {
   if (direction === 'activate') return situation.activeNode === node;
   return situation.resources.every((resource) => !resource.nodes.includes(node));
 }
@@ -67,8 +67,8 @@ export function isAsWanted({ node, situation }: FailoverState, direction: Direct
  */
 export function destinations(
   found: FailoverState,
-  direction: Direction,
-  forecast: Forecast,
+  direction: FailoverAction,
+  forecast: Simulation,
   force = false,
 ): readonly string[] {
   requireNoOtherMove(found.others);
@@ -83,7 +83,7 @@ export function destinations(
       (one) => !(force && one.isOverridable),
     );
   if (direction === 'deactivate') {
-    const { fit, why } = successors(found, node, obstaclesOf);
+    const { fit, why } = failoverTargets(found, node, obstaclesOf);
     if (fit.length > 0) return fit;
     throw failureOf('no-other-node', headed('no other node can become the management node', why));
   }
@@ -92,6 +92,6 @@ export function destinations(
     throw failureOf('node-unfit', headed(`${node} cannot become the management node`, mergeFindings(...why)));
   // crm_resource refuses to move a group to its current node, even if the group is only partly started.
   const places = new Set(situation.resources.flatMap(({ nodes }) => nodes));
-  if (places.size === 1 && places.has(node)) throw alreadyThereFailure(node, situation.resources);
+  if (places.size === 1 && places.has(node)) throw alreadyOnNodeFailure(node, situation.resources);
   return [node];
 }

@@ -1,8 +1,8 @@
 import {
   type GroupOptions,
-  type GroupOptionTexts,
   givenParameters,
   optionProblems,
+  type RawGroupOptions,
   resourceDefinitions,
 } from '../cluster/configuration/resources';
 import { trimSlash } from '../host/files/paths';
@@ -11,12 +11,12 @@ import { prefixLength } from '../host/network/ip-address';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { pacemakerRuns } from '../pacemaker/installation';
-import type { Direction, FailoverOptions, FailoverPlan } from './plan';
+import type { FailoverAction, FailoverOptions, FailoverPlan } from './plan';
 import { planWithPacemaker } from './with-pacemaker';
 import { planWithoutPacemaker } from './without-pacemaker';
 
 /** Failures that occur before a failover has changed anything, because somebody else moved the group first. */
-export const changedNothing: readonly string[] = ['move-under-way', 'already-there'];
+export const noChangeFailureIds: readonly string[] = ['move-under-way', 'already-there'];
 
 export const lockFile = '/run/xcatha-failover.lock';
 const lookMs = 60_000;
@@ -25,7 +25,7 @@ const lookMs = 60_000;
  * Plans a failover, with or without Pacemaker. It may trigger a probe on another node, but changes nothing else.
  * @throws Failure as planWithPacemaker and planWithoutPacemaker.
  */
-export async function planFailover(direction: Direction, options: FailoverOptions = {}): Promise<FailoverPlan> {
+export async function planFailover(direction: FailoverAction, options: FailoverOptions = {}): Promise<FailoverPlan> {
   const deadline = Deadline.in(lookMs);
   return pacemakerRuns()
     ? planWithPacemaker(direction, deadline, options)
@@ -41,7 +41,7 @@ export async function withFailoverLock<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /** Validates the set-up options that were given to xcatha-failover, where all of them are optional. */
-export function givenOptionProblems(texts: GroupOptionTexts): { option: keyof GroupOptions; problem: string }[] {
+export function givenOptionProblems(texts: RawGroupOptions): { option: keyof GroupOptions; problem: string }[] {
   return optionProblems(texts).filter(({ text }) => text !== undefined);
 }
 
@@ -49,7 +49,7 @@ export function givenOptionProblems(texts: GroupOptionTexts): { option: keyof Gr
  * Describes the given options that differ from the configured parameters; a failover never reconfigures the management node. A parameter
  * that is not set and has no default matches any value.
  */
-export function conflictingOptions(texts: GroupOptionTexts, parameters: FailoverPlan['parameters']): string[] {
+export function conflictingOptions(texts: RawGroupOptions, parameters: FailoverPlan['parameters']): string[] {
   const options: GroupOptions = { ...texts, ip: texts.ip ?? '', directory: texts.directory ?? '' };
   const found = resourceDefinitions.flatMap((definition) =>
     givenParameters(definition, options).flatMap(({ name, value }) => {

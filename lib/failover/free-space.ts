@@ -9,7 +9,7 @@ import type { FailoverState } from './failover-state';
 const resource = 'xcat-shareddata';
 
 /** Refuses to stop a working management node if the shared disk is too full for the next one to start. @throws Failure `no-room`. */
-export async function requireRoomForTakeover(cluster: FailoverState, deadline: Deadline): Promise<void> {
+export async function requireFreeSpace(cluster: FailoverState, deadline: Deadline): Promise<void> {
   const { directory, database: name } = cluster.parameters[resource] ?? {};
   if (directory === undefined || cluster.situation.activeNode === undefined) return;
   const database = engineOf(name);

@@ -1,5 +1,5 @@
-import { notAttached } from '../host/storage/attachment';
-import { attachedSet } from '../xcat/attached';
+import { detachedPaths } from '../host/storage/attachment';
+import { usedDataSet } from '../xcat/attached';
 import { configurationDirectory } from '../xcat/layout';
 import { isSetUp } from '../xcat/records/local-set';
 
@@ -13,7 +13,7 @@ export function activeExitCode(uid: number | undefined, complain: (line: string)
     return 2 as const;
   };
   if (uid !== 0) return refuse('--is-active needs root');
-  const set = attachedSet();
-  if (set) return notAttached(set.attachments).some(({ path }) => path === configurationDirectory) ? 1 : 0;
+  const set = usedDataSet();
+  if (set) return detachedPaths(set.attachments).some(({ path }) => path === configurationDirectory) ? 1 : 0;
   return isSetUp() ? 1 : refuse('this node is not set up, so it is neither active nor passive');
 }

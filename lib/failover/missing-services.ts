@@ -3,9 +3,9 @@ import { type Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib, runToolOk } from '../pacemaker/access';
 import type { Cib } from '../pacemaker/cib';
-import { installedOn } from '../services/required/reports';
+import { servicesInstalledOn } from '../services/required/reports';
 import { installedServices, missingServices, packagesText } from '../services/required/required-services';
-import { roleServices, serviceResources } from '../services/required/role-services';
+import { managedServices, serviceResources } from '../services/required/role-services';
 import type { RequiredService } from '../services/selection';
 import type { FailoverState } from './failover-state';
 import type { FailoverPlan } from './plan';
@@ -25,29 +25,29 @@ export async function requireServicesOn(
   const { node, parameters, situation } = found;
   // Where the management node is down, any node is better than none.
   if (situation.activeNode === undefined) return [];
-  const services = await roleServices(parameters, situation.activeNode, directoryOf(parameters), deadline);
+  const services = await managedServices(parameters, situation.activeNode, directoryOf(parameters), deadline);
   if (!services) return [];
   const unknown: string[] = [];
   for (const target of targets) {
     if (target !== node && !isDryRun) await probe(target, found, deadline);
-    const installed = target === node ? installedServices() : await installedOn(target, deadline);
-    if (installed) refuseMissing(target, missingServices(services.running, services.asked, installed));
+    const installed = target === node ? installedServices() : await servicesInstalledOn(target, deadline);
+    if (installed) requireNoneMissing(target, missingServices(services.running, services.asked, installed));
     else unknown.push(target);
   }
   return unknown;
 }
 
 /** The recorded services that this node lacks, for a failover without Pacemaker. */
-export async function missingHere(
+export async function locallyMissingServices(
   parameters: FailoverPlan['parameters'],
   deadline: Deadline,
 ): Promise<RequiredService[]> {
-  const services = await roleServices(parameters, undefined, directoryOf(parameters), deadline);
+  const services = await managedServices(parameters, undefined, directoryOf(parameters), deadline);
   return services ? missingServices(services.running, services.asked, installedServices()) : [];
 }
 
 /** @throws Failure `target-incomplete` unless `missing` is empty. */
-export function refuseMissing(node: string, missing: readonly RequiredService[]): void {
+export function requireNoneMissing(node: string, missing: readonly RequiredService[]): void {
   if (missing.length === 0) return;
   const advice = 'install the missing packages there, or add --force to move anyway';
   throw new Failure('target-incomplete', `${node} lacks ${packagesText(missing)}: ${advice}`);

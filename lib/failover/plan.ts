@@ -2,7 +2,7 @@ import type { Message } from '../findings/finding';
 import type { Reporter } from '../runner/reporter';
 
 /** Whether this node is to become the management node, or to give that up. */
-export type Direction = 'activate' | 'deactivate';
+export type FailoverAction = 'activate' | 'deactivate';
 
 /** The command line options other than the direction. */
 export interface FailoverOptions {

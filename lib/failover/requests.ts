@@ -1,14 +1,14 @@
 import { failureOf, problem } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { line, listOf } from '../host/files/shape';
-import { endangeredProcesses } from '../host/storage/disk-holders';
-import { holdersText } from '../inspection/rules/data';
+import { processesToBeKilled } from '../host/storage/disk-holders';
+import { killedProcessesText } from '../inspection/rules/data';
 import { Deadline, pollUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { readRecords } from '../pacemaker/attribute-records';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/xcatd/requests';
-import { attachedSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */
@@ -31,13 +31,13 @@ export async function requestsWarning({ stops }: Pick<FailoverPlan, 'stops'>): P
 }
 
 /** The warning for a move that may end processes to free the shared disk, if it may. */
-export async function holdersWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
+export async function killedProcessesWarning({ stops }: Pick<FailoverPlan, 'stops'>): Promise<string | undefined> {
   if (!stops) return undefined;
-  const directory = stops.isHere ? attachedSet()?.directory : undefined;
+  const directory = stops.isHere ? usedDataSet()?.directory : undefined;
   const processes = directory
-    ? await endangeredProcesses(directory)
+    ? await processesToBeKilled(directory)
     : (await readRecords(nodeAttributes.diskHolders, listOf(line), Deadline.in(5000))).get(stops.node);
-  return processes?.length ? `on ${stops.node}, ${holdersText(processes)}` : undefined;
+  return processes?.length ? `on ${stops.node}, ${killedProcessesText(processes)}` : undefined;
 }
 
 /**

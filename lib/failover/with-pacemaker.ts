@@ -1,15 +1,15 @@
 import { groupId } from '../cluster/configuration/model';
 import { resourceDefinitions } from '../cluster/configuration/resources';
 import { isSameMove, moveConstraints } from '../cluster/state/group';
-import { clusterSituation, failedText, isInTransition, type Situation } from '../cluster/state/situation';
+import { type ClusterStatus, failedActionText, isInTransition, readClusterStatus } from '../cluster/state/situation';
 import { unitFindings } from '../features/units/checks';
 import { unitStates, unitTimeouts } from '../features/units/resources';
 import { findingText, headed } from '../findings/finding';
-import { forecastMove } from '../inspection/facts/forecast';
+import { simulateMove } from '../inspection/facts/forecast';
 import { nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { clusterAtRest, queryCib } from '../pacemaker/access';
+import { queryCib, waitForIdleCluster } from '../pacemaker/access';
 import { readReadiness } from '../readiness/exchange';
 import { readinessText } from '../readiness/verdict';
 import { runStage } from '../runner/runner';
@@ -20,14 +20,20 @@ import {
   moveCommand,
   type OwnConstraint,
   requestMove,
+  requireNoConcurrentMove,
   requireNoOtherMove,
-  requireOnlyMove,
 } from './constraint';
-import { destinations, type FailoverState, isAsWanted, opposingMoves, readFailoverState } from './failover-state';
-import { requireRoomForTakeover } from './free-space';
-import { incidents, newFailures, requireCleanMove } from './incidents';
+import {
+  conflictingMoves,
+  destinations,
+  type FailoverState,
+  isInTargetState,
+  readFailoverState,
+} from './failover-state';
+import { requireFreeSpace } from './free-space';
+import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incidents';
 import { requireServicesOn } from './missing-services';
-import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
+import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 
 const silenceMs = 30_000;
 const progressMs = 5000;
@@ -40,10 +46,10 @@ const limitMs = resourceDefinitions
 /**
  * Plans a failover with Pacemaker: request a move of the group and wait for it. The move constraint is always cleared, because it would
  * keep the group from failing over. Other constraints are left alone.
- * @throws Failure as readFailoverState, destinations, requireRoomForTakeover and requireServicesOn.
+ * @throws Failure as readFailoverState, destinations, requireFreeSpace and requireServicesOn.
  */
 export async function planWithPacemaker(
-  direction: Direction,
+  direction: FailoverAction,
   deadline: Deadline,
   { force, dryRun = false }: FailoverOptions,
 ): Promise<FailoverPlan> {
@@ -58,13 +64,13 @@ export async function planWithPacemaker(
     }
     return standing;
   };
-  if (isAsWanted(found, direction)) {
-    requireNoOtherMove(opposingMoves(found, direction));
+  if (isInTargetState(found, direction)) {
+    requireNoOtherMove(conflictingMoves(found, direction));
     return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }
-  const forecast = await forecastMove(found, direction === 'activate' ? { to: [node] } : { from: node }, deadline);
+  const forecast = await simulateMove(found, direction === 'activate' ? { to: [node] } : { from: node }, deadline);
   const targets = destinations(found, direction, forecast, force);
-  if (!force) await requireRoomForTakeover(found, deadline);
+  if (!force) await requireFreeSpace(found, deadline);
   const unchecked = force ? [] : await requireServicesOn(targets, found, dryRun, deadline);
   const own: OwnConstraint = { resource: groupId, way: direction === 'activate' ? 'to' : 'from', node };
   const plan = [...cleared, moveCommand(own).join(' '), clearCommand(own).join(' ')];
@@ -74,7 +80,7 @@ export async function planWithPacemaker(
     const now = await move(found, own, targets, work);
     const findings = now.units.length > 0 ? unitFindings({ cib: found.cib, situation: now }) : [];
     for (const finding of findings) work.show.warn(finding);
-    requireCleanMove(situation, now);
+    requireNoFailedStop(situation, now);
     return activeNodeText(node, now);
   };
   const from =
@@ -97,7 +103,7 @@ async function move(found: FailoverState, own: OwnConstraint, targets: readonly 
   await stage(1, `the cluster is asked to move ${groupId} ${own.way} ${own.node}`, () => requestMove(own));
   try {
     try {
-      await requireOnlyMove(own);
+      await requireNoConcurrentMove(own);
       return await stage(2, `${targets.join(' or ')} takes over`, async () => {
         const now = await waitWithProgress(work);
         if (now.activeNode !== undefined && targets.includes(now.activeNode)) return now;
@@ -115,16 +121,16 @@ async function move(found: FailoverState, own: OwnConstraint, targets: readonly 
 }
 
 /** Waits until the cluster is idle and returns its state. @throws Failure `failover-interrupted`, `cluster-down`. */
-export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
+export async function waitUntilSettled(stop: AbortSignal): Promise<ClusterStatus> {
   const deadline = Deadline.in(limitMs);
   let silence: Deadline | undefined;
   for (;;) {
-    const rests = await clusterAtRest(deadline.remaining(), stop);
+    const rests = await waitForIdleCluster(deadline.remaining(), stop);
     if (stop.aborted) {
       throw new Failure('failover-interrupted', 'interrupted; the cluster finishes its transition: see crm_mon');
     }
     try {
-      const now = await clusterSituation();
+      const now = await readClusterStatus();
       if ((rests && !now.resources.some(isInTransition)) || deadline.passed()) return now;
       silence = undefined;
     } catch (error) {
@@ -137,10 +143,10 @@ export async function waitUntilSettled(stop: AbortSignal): Promise<Situation> {
 }
 
 /** Like waitUntilSettled, but reports progress while it waits. */
-export async function waitWithProgress({ show, stop }: FailoverIo): Promise<Situation> {
+export async function waitWithProgress({ show, stop }: FailoverIo): Promise<ClusterStatus> {
   let isOver = false;
   const look = async (): Promise<void> => {
-    const now = await clusterSituation().catch(() => undefined);
+    const now = await readClusterStatus().catch(() => undefined);
     if (isOver) return;
     if (now) show.progress(waitingText(now));
     timer.refresh();
@@ -154,7 +160,7 @@ export async function waitWithProgress({ show, stop }: FailoverIo): Promise<Situ
   }
 }
 
-export function waitingText(situation: Situation): string {
+export function waitingText(situation: ClusterStatus): string {
   const texts = situation.allResources
     .filter(isInTransition)
     .map(({ id, role, nodes }) => `${id} is ${role.toLowerCase()} on ${nodes.join(' and ')}`);
@@ -164,24 +170,24 @@ export function waitingText(situation: Situation): string {
 }
 
 /** The nodes whose fencing holds up every move, with what to do about it. */
-function unfencedTexts({ nodes }: Situation): string[] {
+function unfencedTexts({ nodes }: ClusterStatus): string[] {
   return nodes.flatMap((node) => (node.unclean && nodeFinding(node.name, node)) || []).map((one) => findingText(one));
 }
 
 /** Explains why the group did not reach its target, with the exit reasons of the actions that have failed since `before`. */
 export async function moveFailure(
   before: FailoverState,
-  now: Situation,
+  now: ClusterStatus,
   own: OwnConstraint,
   targets: readonly string[],
 ): Promise<Failure> {
   const why = newFailures(before.situation, now)
     .filter(({ resource, task }) => task !== 'stop' && now.resources.some(({ id }) => id === resource))
-    .map(failedText);
-  why.push(...incidents(before.situation, now), ...unfencedTexts(now));
+    .map(failedActionText);
+  why.push(...failedStopsAndFencing(before.situation, now), ...unfencedTexts(now));
   const critical = unitStates(before.cib, now).filter((unit) => unit.critical);
   why.push(
-    ...critical.flatMap(({ failures }) => failures.filter(({ node }) => targets.includes(node)).map(failedText)),
+    ...critical.flatMap(({ failures }) => failures.filter(({ node }) => targets.includes(node)).map(failedActionText)),
   );
   if (!moveConstraints(await queryCib()).some((constraint) => isSameMove(constraint, own))) {
     why.push('the move constraint was cleared or replaced by someone else');
@@ -190,7 +196,7 @@ export async function moveFailure(
   return new Failure('failover-failed', `${targets.join(' or ')} did not become the management node: ${reasons}`);
 }
 
-function activeNodeText(node: string, { activeNode }: Situation): string {
+function activeNodeText(node: string, { activeNode }: ClusterStatus): string {
   if (activeNode === undefined) return `${node} is not the management node, and no other node is`;
   return activeNode === node
     ? `${node} is the management node`

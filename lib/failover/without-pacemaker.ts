@@ -1,5 +1,5 @@
 import { type AgentEnvironment, agentCommand, runAgent } from '../cluster/change/agent-run';
-import type { SiteUnit } from '../cluster/configuration/followers';
+import type { CustomUnit } from '../cluster/configuration/followers';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
 import { registeredUnits } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
@@ -14,12 +14,12 @@ import { ReturnCode } from '../ocf/return-codes';
 import { savedCib } from '../pacemaker/access';
 import { runStage } from '../runner/runner';
 import { packagesText } from '../services/required/required-services';
-import { claimantFor, readOwner } from '../shared-data/owner';
+import { actionOwnerId, readOwner } from '../shared-data/owner';
 import { standardPaths } from '../xcat/layout';
 import { readManifest } from '../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../xcat/records/node-record';
-import { missingHere, refuseMissing } from './missing-services';
-import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
+import { locallyMissingServices, requireNoneMissing } from './missing-services';
+import type { FailoverAction, FailoverIo, FailoverOptions, FailoverPlan } from './plan';
 
 /**
  * Plans a failover on a node where Pacemaker is not running: run the agents' start actions in order, or their stop actions in reverse. The
@@ -28,7 +28,7 @@ import type { Direction, FailoverIo, FailoverOptions, FailoverPlan } from './pla
  * @throws Failure as recordedSetup; `owner-held`, `not-mounted-here`, `target-incomplete`.
  */
 export async function planWithoutPacemaker(
-  direction: Direction,
+  direction: FailoverAction,
   deadline: Deadline,
   { ownerIsOff: ownerOff, force }: FailoverOptions,
 ): Promise<FailoverPlan> {
@@ -40,9 +40,9 @@ export async function planWithoutPacemaker(
   const isThere = await areActive(resources, record);
   const activates = direction === 'activate';
   if (activates && !isThere) await requireNoOwner(record, ownerOff, deadline);
-  const lacking = activates && !isThere ? await missingHere(parameters, deadline) : [];
+  const lacking = activates && !isThere ? await locallyMissingServices(parameters, deadline) : [];
   // Missing packages block a planned move, but not a takeover from a node that is powered off.
-  if (!force && ownerOff === undefined) refuseMissing(record.node ?? 'this node', lacking);
+  if (!force && ownerOff === undefined) requireNoneMissing(record.node ?? 'this node', lacking);
   const missing = isThere ? [] : resources;
   // Stop all resources even if none is active: that removes what a crash has left, and each agent verifies that nothing remains.
   const order = activates ? missing : [...resources].reverse();
@@ -81,7 +81,7 @@ async function requireNoOwner(
     );
   }
   const owner = await readOwner(directory, deadline);
-  if (owner?.state !== 'held' || owner.node === claimantFor(node).node || owner.node === ownerOff) return;
+  if (owner?.state !== 'held' || owner.node === actionOwnerId(node).node || owner.node === ownerOff) return;
   const seen = `${directory} is owned by ${owner.node}, and without Pacemaker it is unknown whether that node still uses it`;
   const advice = remedy`if the cluster is running there, start it here too: ${{ command: 'systemctl start corosync pacemaker' }}; and run this again; otherwise run on ${owner.node}: ${{ command: 'xcatha-failover --deactivate' }}; or, if you are sure that it is powered off, add --owner-is-off ${owner.node} here`;
   throw failureOf('owner-held', problem(seen, advice));
@@ -159,18 +159,18 @@ async function recordedSetup(deadline: Deadline): Promise<RecordedSetup> {
   const manifest = await readManifest(record.directory, deadline);
   const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path));
   const extraVips = extraVipParameters(record.extraVips ?? []);
-  const parameters = { ...parametersOf(record, shares), ...extraVips };
+  const parameters = { ...agentParameters(record, shares), ...extraVips };
   return { node: record.node, parameters, extraVips, units: record.units ?? [] };
 }
 
 interface RecordedSetup extends AgentEnvironment {
   /** The parameters of further addresses, by the ids of their resources. */
   readonly extraVips: AgentEnvironment['parameters'];
-  readonly units: readonly SiteUnit[];
+  readonly units: readonly CustomUnit[];
 }
 
 /** The parameters that the group would be registered with for this node. */
-export function parametersOf(
+export function agentParameters(
   { prefix, ...record }: NodeRecord,
   shares: readonly string[] = [],
 ): AgentEnvironment['parameters'] {

@@ -1,5 +1,5 @@
-import type { ClusterOptions, Companion } from '../cluster/configuration/model';
-import type { Retired, stillRegistered } from '../cluster/state/retired';
+import type { ClusterOptions, UngroupedResource } from '../cluster/configuration/model';
+import type { RetiredItems, retiredButRegistered } from '../cluster/state/retired';
 import type { Finding, Message } from '../findings/finding';
 import type { VirtualAddress } from '../host/network/virtual-address';
 import type { CrmHandler } from '../host/storage/drbd-configuration';
@@ -12,8 +12,8 @@ import type { Log } from '../ocf/log';
 import { printable } from '../ocf/parameters';
 import type { Options, OptionTexts, SetupOptions } from '../options';
 import type { Cib } from '../pacemaker/cib';
-import type { RelayedView } from '../runner/relay/protocol';
-import type { Preliminary, SetupContext } from '../runner/step';
+import type { SharedDirectoryInfo } from '../runner/relay/protocol';
+import type { SetupContext, StoragePreparation } from '../runner/step';
 import type { NodeRecord } from '../xcat/records/node-record';
 
 /**
@@ -26,7 +26,7 @@ export interface Feature {
   /** What `generate` adds to the configuration for valid options. */
   generated?(options: Options): Promise<Pick<ClusterOptions, 'further' | 'filesystem'>>;
   /** The resources that the set-up registers. */
-  resources?(context: SetupContext, cib: Cib): Companion[];
+  resources?(context: SetupContext, cib: Cib): UngroupedResource[];
   /** The options that would set up this pair again, for a backup. `record` is this node's. */
   optionsOfPair?(settings: Settings, record: NodeRecord, cib: Cib | undefined): OptionTexts;
   /** Warnings about what the pair had at the time of a backup, and will not have after the restore. */
@@ -42,7 +42,7 @@ export interface StorageFeature {
   readonly stepId: StepId;
   isRequested(options: Options): boolean;
   /** A resource like the one that it registers, for checking the templates. */
-  sampleResource(): Companion;
+  sampleResource(): UngroupedResource;
   /** Examines the fence-peer handlers that a takeover would call, also those of the site's own storage. */
   examineHandlers(options: SetupOptions, cluster: Cluster, deadline: Deadline): Promise<HandlerReview>;
   /** Returns undefined unless the feature is requested. @throws Refusal, also if it is not requested but must be. */
@@ -55,7 +55,7 @@ export interface StorageSurvey {
   /** This node's journal, if it has one. */
   readonly earlier: Journal | undefined;
   /** The answer of the active node, if it has given one. */
-  readonly relayed: RelayedView | undefined;
+  readonly relayed: SharedDirectoryInfo | undefined;
   readonly deadline: Deadline;
 }
 
@@ -79,7 +79,7 @@ export interface ProvidedStorage {
   /** The problem to report if the directory holds no data set. */
   readonly emptyProblem: Message | undefined;
   /** @throws Refusal. */
-  preliminaryStep(log: Log): Promise<Preliminary>;
+  preliminaryStep(log: Log): Promise<StoragePreparation>;
 }
 
 /** The message for the value `text` of an option, if there is a `problem` with it. */
@@ -91,8 +91,8 @@ export function valueProblems(option: string, text: string, problem: string | un
  * An option whose values `xcatha-setup retire` can take out of the pair. A feature's retire.ts exports it, and the steps that
  * lib/setup/retire/plan.ts lists.
  */
-export interface Retirable {
-  readonly option: keyof Retired;
+export interface RetirableOption {
+  readonly option: keyof RetiredItems;
   /** The path, name or address in a value of the option, as `Retired` has it. */
   nameOf(text: string): string;
   /** Replaces aliases among the names that the administrator has given. */
@@ -105,11 +105,11 @@ export interface Retirable {
 
 /** The context of the steps of `xcatha-setup retire`: the facts gathered before this attempt has changed anything. */
 export interface Retirement extends Pick<SetupContext, 'options' | 'node' | 'directory' | 'journal' | 'hold'> {
-  readonly request: Retired;
+  readonly request: RetiredItems;
   readonly cluster: Cluster;
   readonly settings: Settings;
   /** What the cluster still has of the request. Unless that is nothing, this node is active. */
-  readonly registered: ReturnType<typeof stillRegistered>;
+  readonly registered: ReturnType<typeof retiredButRegistered>;
   /** The addresses to replace: the registered ones, and those whose resource was deleted by hand. None on a passive node. */
   readonly addresses: readonly VirtualAddress[];
   /** The paths whose current data this host has yet to get. */

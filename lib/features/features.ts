@@ -2,7 +2,7 @@ import { drbdFeature } from './drbd/options';
 import { drbdStorage } from './drbd/storage';
 import { extraVipsFeature } from './extra-vips/options';
 import { retirableAddresses } from './extra-vips/retire';
-import type { Feature, Retirable, StorageFeature } from './feature';
+import type { Feature, RetirableOption, StorageFeature } from './feature';
 import { sharesFeature } from './shares/options';
 import { retirableShares } from './shares/retire';
 import { unitsFeature } from './units/options';
@@ -14,4 +14,4 @@ export const features: readonly Feature[] = [extraVipsFeature, sharesFeature, un
 export const storageFeature: StorageFeature = drbdStorage;
 
 /** In the order in which messages name them. */
-export const retirables: readonly Retirable[] = [retirableShares, retirableUnits, retirableAddresses];
+export const retirableOptions: readonly RetirableOption[] = [retirableShares, retirableUnits, retirableAddresses];

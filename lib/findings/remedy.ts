@@ -106,34 +106,38 @@ function hostOf(step: Step | undefined): string | undefined {
 }
 
 /** A command that may be pasted much later, or elsewhere. Unless the shell command `test` succeeds, it only prints `otherwise`, and fails. */
-export function guarded(test: string, command: string, otherwise: string): Command {
+export function guardedCommand(test: string, command: string, otherwise: string): Command {
   return { command: `if ${test}; then ${command}; else echo ${shellWord(`not done: ${otherwise}`)}; false; fi` };
 }
 
 /** A shell command that succeeds only on `node`. The host name does not tell, because the active node has the virtual one. */
-export function isNodeTest(node: string): string {
+export function nodeNameCondition(node: string): string {
   return `[ "$(crm_node --name)" = ${shellWord(node)} ]`;
 }
 
 export function onlyOnNode(node: string, command: string): Command {
-  return { ...guarded(isNodeTest(node), command, `this is for ${node}`), host: node };
+  return { ...guardedCommand(nodeNameCondition(node), command, `this is for ${node}`), host: node };
 }
 
 export const reasonsPage = '/usr/share/doc/xcatha/docs/exit-reasons.md';
 export const undoRun: Command = { command: 'xcatha-setup rollback' };
 export const showFailures: Command = { command: 'crm_mon -1rf' };
 
-export const isActiveTest = 'xcatha-failover --is-active';
+export const isActiveCondition = 'xcatha-failover --is-active';
 
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
-export function savingFirst(paths: string, command: string, test = isActiveTest): Command {
+export function savingFirst(paths: string, command: string, test = isActiveCondition): Command {
   const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;
-  return guarded(test, `${save} && ${command}`, 'this is for the active node');
+  return guardedCommand(test, `${save} && ${command}`, 'this is for the active node');
 }
 
 /** For a command that treats `node` as gone. It also refuses if the cluster does not answer. */
-export function onlyWithout(node: string, command: string): Command {
-  return guarded(`crm_node --partition | grep -qvE ${shellWord(`(^| )${node}( |$)`)}`, command, `${node} may be back`);
+export function onlyIfGone(node: string, command: string): Command {
+  return guardedCommand(
+    `crm_node --partition | grep -qvE ${shellWord(`(^| )${node}( |$)`)}`,
+    command,
+    `${node} may be back`,
+  );
 }
 
 /** A remedy as one line, for JSON, logs and exit reasons, with its actions as commands of one shell. */

@@ -2,7 +2,7 @@ import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { dirname } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
 import { attempt, errnoOf, Failure, withPathInErrors } from '../ocf/failure';
-import { asIdentity, identify, type ProcessIdentity, stillRuns } from './programs/processes';
+import { asIdentity, identityOf, isAlive, type ProcessIdentity } from './programs/processes';
 
 /** The locks that this process holds. A file may also name this process because it could not be removed. */
 const held = new Set<string>();
@@ -16,11 +16,11 @@ export function takeLock(path: string): () => void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   const own = `${path}.${process.pid}`;
   try {
-    withPathInErrors(own, () => writeFileSync(own, JSON.stringify(identify(process.pid)), { mode: 0o600 }));
+    withPathInErrors(own, () => writeFileSync(own, JSON.stringify(identityOf(process.pid)), { mode: 0o600 }));
     // link(2) is atomic, so the lock file always names its holder.
     while (!tryLink(own, path)) {
       const holder = holderOf(path);
-      if (holder && stillRuns(holder) && (holder.pid !== process.pid || held.has(path)))
+      if (holder && isAlive(holder) && (holder.pid !== process.pid || held.has(path)))
         throw new Failure('locked', `process ${holder.pid} is still running on this node`);
       discardStale(path, holder);
     }
@@ -71,7 +71,7 @@ export async function withLockOrTimeout<T>(path: string, patience: Deadline, wor
 /** Returns the PID of the running process that holds the lock, if any. */
 export function lockHolder(path: string): number | undefined {
   const holder = holderOf(path);
-  return holder && stillRuns(holder) ? holder.pid : undefined;
+  return holder && isAlive(holder) ? holder.pid : undefined;
 }
 
 function tryLink(from: string, to: string): boolean {

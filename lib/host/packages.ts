@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
-import { namesIn, readLocalFile } from './files/local-file';
+import { listDir, readLocalFile } from './files/local-file';
 import { sortedUnique } from './lists';
 import { isInstalled, run, runOk } from './programs/run';
 
@@ -23,7 +23,7 @@ const dpkgDirectory = '/var/lib/dpkg/info';
 
 /** The files of the installed deb packages whose names match. Throws system errors. */
 export function debFiles(names: RegExp): PackagedFile[] {
-  return namesIn(dpkgDirectory).flatMap((entry) => {
+  return listDir(dpkgDirectory).flatMap((entry) => {
     const name = /^([^:]+)(?::.*)?\.md5sums$/.exec(entry)?.[1];
     if (name === undefined || !names.test(name)) return [];
     const list = join(dpkgDirectory, entry);
@@ -83,7 +83,7 @@ export async function installedPackages(isWanted: (path: string) => boolean, dea
 }
 
 /** Those of the files that no package has installed, or that have been edited since. @throws Failure as runOk; system errors. */
-export async function notAsPackaged(paths: readonly string[], deadline: Deadline): Promise<string[]> {
+export async function modifiedOrUnownedFiles(paths: readonly string[], deadline: Deadline): Promise<string[]> {
   if (paths.length === 0) return [];
   const limit = { deadline, timeoutMs: 20_000 };
   const listings: string[] = [];
@@ -109,7 +109,7 @@ export async function notAsPackaged(paths: readonly string[], deadline: Deadline
 }
 
 /** Those of these package name prefixes that apt's unattended-upgrades does not exclude; none where it is off. @throws Failure as runOk. */
-export async function upgradedUnattended(prefixes: readonly string[], deadline: Deadline): Promise<string[]> {
+export async function autoUpgradedPackages(prefixes: readonly string[], deadline: Deadline): Promise<string[]> {
   if (!isInstalled('unattended-upgrade')) return [];
   const { stdout } = await runOk('apt-config', ['dump'], { deadline, timeoutMs: 10_000 });
   const valuesOf = (key: string) =>

@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt, withPathInErrors } from '../ocf/failure';
-import { type Fields, withFields } from './files/json';
-import { namesIn } from './files/local-file';
+import { type Fields, ifValid } from './files/json';
+import { listDir } from './files/local-file';
 
 /** The directory for the state that agents keep between actions. HA_RSCTMP is in memory, so it needs no disk and is cleared at boot. */
 export function runStateDirectory(): string {
@@ -10,7 +10,7 @@ export function runStateDirectory(): string {
 }
 
 /** The remembered value, or undefined when there is none (or none that can be read). */
-export function recall(name: string): unknown {
+export function loadState(name: string): unknown {
   return attempt(() => JSON.parse(readFileSync(fileOf(name), 'utf8')));
 }
 
@@ -19,17 +19,17 @@ function fileOf(name: string): string {
 }
 
 /** Whether any stored name starts with `beginning`, ignoring those that start with `except`. */
-export function remembersWithPrefix(beginning: string, except?: string): boolean {
+export function hasStateWithPrefix(beginning: string, except?: string): boolean {
   return filesHere().some((file) => file.startsWith(beginning) && !(except && file.startsWith(except)));
 }
 
 /** Returns the values whose names start with `beginning`. */
-export function recallAll(beginning: string): unknown[] {
-  return filesHere().flatMap((file) => (file.startsWith(beginning) ? [recall(file.replace(/\.json$/, ''))] : []));
+export function loadStates(beginning: string): unknown[] {
+  return filesHere().flatMap((file) => (file.startsWith(beginning) ? [loadState(file.replace(/\.json$/, ''))] : []));
 }
 
 /** Stores a value atomically. Throws system errors. */
-export function remember(name: string, value: unknown): void {
+export function storeState(name: string, value: unknown): void {
   mkdirSync(runStateDirectory(), { recursive: true, mode: 0o700 });
   const temporary = join(runStateDirectory(), `.${name}.${process.pid}`);
   withPathInErrors(temporary, () => writeFileSync(temporary, JSON.stringify(value), { mode: 0o600 }));
@@ -37,7 +37,7 @@ export function remember(name: string, value: unknown): void {
 }
 
 /** Deletes a value, if it exists, and the temporary files of killed actions. */
-export function forget(name: string): void {
+export function dropState(name: string): void {
   rmSync(fileOf(name), { force: true });
   dropLeftovers();
 }
@@ -67,7 +67,7 @@ export async function withPrivateDirectory<T>(work: (directory: string) => Promi
 const leaving = '=leaving';
 
 /** The run state of one agent's resources, by resource id. A node may run several, such as one for each address. */
-export class ResourceMemory<T> {
+export class PerResourceState<T> {
   /**
    * `name` identifies this state among all others. `registered` is the id that xcatha-setup gives the agent's resource; its entry has the
    * plain `name`, as in earlier releases, so that a running resource finds it after an upgrade. An entry without the `fields` counts as
@@ -82,25 +82,25 @@ export class ResourceMemory<T> {
   /** Returns the resource's state, or undefined if it does not run on this node. */
   recall(resource: string): T | undefined {
     const name = this.nameOf(resource);
-    return withFields(recall(name), this.fields) ?? withFields(recall(`${name}${leaving}`), this.fields);
+    return ifValid(loadState(name), this.fields) ?? ifValid(loadState(`${name}${leaving}`), this.fields);
   }
 
   /** Throws system errors. */
   remember(resource: string, value: T): void {
     const name = this.nameOf(resource);
-    remember(name, value);
-    forget(`${name}${leaving}`);
+    storeState(name, value);
+    dropState(`${name}${leaving}`);
   }
 
   /** Marks the resource as stopping: `all` no longer includes it, but `recall` still finds it. Throws system errors. */
   leave(resource: string): void {
     const name = this.nameOf(resource);
-    if (recall(name) !== undefined) renameSync(fileOf(name), fileOf(`${name}${leaving}`));
+    if (loadState(name) !== undefined) renameSync(fileOf(name), fileOf(`${name}${leaving}`));
   }
 
   forget(resource: string): void {
     const name = this.nameOf(resource);
-    for (const each of [name, `${name}${leaving}`]) forget(each);
+    for (const each of [name, `${name}${leaving}`]) dropState(each);
   }
 
   /** The ids of the agent's resources that have state on this node and are not stopping. */
@@ -125,7 +125,7 @@ export class ResourceMemory<T> {
 }
 
 function filesHere(): string[] {
-  return namesIn(runStateDirectory());
+  return listDir(runStateDirectory());
 }
 
 /** This boot's id: a value with another id, on disk or on shared storage, is from before the last reboot. */

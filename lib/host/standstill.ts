@@ -3,9 +3,9 @@ import { durationMs } from '../ocf/duration';
 import { attempt } from '../ocf/failure';
 import type { Parameter, ParameterTable } from '../ocf/parameters';
 import { uptimeSeconds } from './clock';
-import { withFields } from './files/json';
+import { ifValid } from './files/json';
 import { procText } from './programs/processes';
-import { forget, recall, remember } from './run-state';
+import { dropState, loadState, storeState } from './run-state';
 
 // Slow is not dead (docs/design.md, rule 28). A request without an answer is a failure only after a standstill of `stall_timeout`. That is
 // a parameter rather than the monitor's timeout: a monitor that waited so long could report nothing, and would hold up the resource's other
@@ -58,7 +58,7 @@ export function runningAction(): RunningAction | undefined {
 }
 
 /** The running action if it is a start or a stop. These wait out a pause, which a monitor only reports. */
-export function patientAction(): RunningAction | undefined {
+export function runningStartOrStop(): RunningAction | undefined {
   return running?.name === 'monitor' ? undefined : running;
 }
 
@@ -67,7 +67,7 @@ export function stallTimeoutMs(): number {
   return running?.stallTimeoutMs ?? defaultSeconds * 1000;
 }
 
-export interface Standstill {
+export interface StallDuration {
   readonly seconds: number;
   /** It has lasted for `stall_timeout`, and so is a failure. */
   readonly isTooLong: boolean;
@@ -87,11 +87,11 @@ const longestGap = 600;
  * Records that `subject` has left a request unanswered, and returns how long it has stood still. `progress` is any text that changes when
  * the subject works or is restarted, which begins the standstill anew. The caller has seen it unchanged for `quietSeconds`. Never throws.
  */
-export function noteStandstill(subject: string, progress: string, quietSeconds = 0): Standstill {
+export function recordStall(subject: string, progress: string, quietSeconds = 0): StallDuration {
   const last = uptimeSeconds();
   const known = recentSightings(subject);
   const first = known?.progress === progress ? known.first : last - quietSeconds;
-  attempt(() => remember(recordOf(subject), { progress, first, last } satisfies Sightings));
+  attempt(() => storeState(recordOf(subject), { progress, first, last } satisfies Sightings));
   return { seconds: Math.round(last - first), isTooLong: (last - first) * 1000 >= stallTimeoutMs() };
 }
 
@@ -102,7 +102,7 @@ export function hasStalled(subject: string): boolean {
 }
 
 function recentSightings(subject: string): Sightings | undefined {
-  const known = withFields<Sightings>(recall(recordOf(subject)), {
+  const known = ifValid<Sightings>(loadState(recordOf(subject)), {
     progress: 'string',
     first: 'number',
     last: 'number',
@@ -111,8 +111,8 @@ function recentSightings(subject: string): Sightings | undefined {
 }
 
 /** For when `subject` has answered or was stopped. Never throws. */
-export function endStandstill(subject: string): void {
-  if (recall(recordOf(subject)) !== undefined) attempt(() => forget(recordOf(subject)));
+export function clearStall(subject: string): void {
+  if (loadState(recordOf(subject)) !== undefined) attempt(() => dropState(recordOf(subject)));
 }
 
 function recordOf(subject: string): string {

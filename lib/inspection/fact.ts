@@ -56,16 +56,16 @@ export function fact<T>(gather: () => T | Promise<T>): () => Promise<Fact<T>> {
 }
 
 /** The results of a set of questions, by name. */
-export type Answers<Questions> = {
+export type Results<Questions> = {
   readonly [Name in keyof Questions]: Questions[Name] extends () => Promise<infer Answer> ? Answer : never;
 };
 
 /** Asks all questions concurrently. */
-export async function answersTo<Questions extends Readonly<Record<string, () => Promise<unknown>>>>(
+export async function runQueries<Questions extends Readonly<Record<string, () => Promise<unknown>>>>(
   questions: Questions,
-): Promise<Answers<Questions>> {
+): Promise<Results<Questions>> {
   const answers = Object.entries(questions).map(
     async ([name, ask]) => [name, await waitingFor(`fact ${name}`, ask)] as const,
   );
-  return Object.fromEntries(await Promise.all(answers)) as Answers<Questions>;
+  return Object.fromEntries(await Promise.all(answers)) as Results<Questions>;
 }

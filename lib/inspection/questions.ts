@@ -1,7 +1,7 @@
 import { groupId, locationPrefix } from '../cluster/configuration/model';
 import { inspectDevices } from '../cluster/fencing/traits';
 import { registeredUnits } from '../cluster/state/followers';
-import { stoppedOnPurpose } from '../cluster/state/group';
+import { disabledResourceIds } from '../cluster/state/group';
 import { isProbe, operations } from '../cluster/state/history';
 import { isInTransition } from '../cluster/state/situation';
 import { pendingUpgrade } from '../database/mariadb/server';
@@ -9,12 +9,12 @@ import type { Finding } from '../findings/finding';
 import { localAccounts } from '../host/accounts';
 import { readLocalFile } from '../host/files/local-file';
 import { lockHolder } from '../host/lock';
-import { heldAddresses } from '../host/network/addresses';
+import { nicAddresses } from '../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
-import { upgradedUnattended } from '../host/packages';
+import { autoUpgradedPackages } from '../host/packages';
 import { isInstalled } from '../host/programs/run';
 import { selinuxState } from '../host/selinux';
-import { endangeredProcesses } from '../host/storage/disk-holders';
+import { processesToBeKilled } from '../host/storage/disk-holders';
 import { readMounts } from '../host/storage/mounts';
 import { Journal, lockFile } from '../journal/journal';
 import { savedProgress } from '../journal/removal-progress';
@@ -24,11 +24,11 @@ import { ReturnCode } from '../ocf/return-codes';
 import type { SetupOptions } from '../options';
 import { filesystemResources, findConstraint } from '../pacemaker/cib';
 import { corosyncConf } from '../pacemaker/corosync';
-import { assumptions } from '../services/assumptions';
+import { assumedPlatformText } from '../services/assumptions';
 import { runningDhcp } from '../services/dhcp/configuration';
-import { activePlacement } from '../services/dhcp/placement';
+import { activeNodeNics } from '../services/dhcp/placement';
 import { sshState } from '../services/ssh';
-import { attachedSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached';
 import { certificateFacts } from '../xcat/certificates';
 import { cfglocFile, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { databaseInUse, type Row, readTable, siteOf } from '../xcat/client';
@@ -39,52 +39,52 @@ import { readFileTables } from '../xcat/files/table-files';
 import { xcatInstallationProblems } from '../xcat/installation';
 import { type DatabaseEngine, standardPaths } from '../xcat/layout';
 import { lastBackupFile } from '../xcat/records/last-backup';
-import { localSet as readLocalSet } from '../xcat/records/local-set';
-import { copiedBackFile } from '../xcat/records/manifest';
+import { localSetId as readLocalSet } from '../xcat/records/local-set';
+import { removedManifestFile } from '../xcat/records/manifest';
 import { bootFilePaths, findBootFiles } from '../xcat/references/boot-files';
-import { type Answers, type Fact, fact, NotApplicable, once, requiredValue, valueIfKnown, valueOrSkip } from './fact';
+import { type Fact, fact, NotApplicable, once, type Results, requiredValue, valueIfKnown, valueOrSkip } from './fact';
 import { type Cluster, installedRelease, passiveNodes, queryCluster } from './facts/cluster';
-import { clientsWithoutAccess, databaseAnswer, databaseFilesOutside, databaseMisfit } from './facts/database';
-import { deadAddresses } from './facts/dead-addresses';
-import { forecastLoss } from './facts/forecast';
+import { clientsWithoutAccess, findUnsharedFiles, queryDatabase, serverIncompatibility } from './facts/database';
+import { obsoleteAddresses } from './facts/dead-addresses';
+import { simulateNodeLoss } from './facts/forecast';
 import * as host from './facts/host';
-import { addressingHere, clusterAddresses } from './facts/host-addresses';
-import { networkdLinks, resolverObstacle } from './facts/network-managers';
-import { engineHere, inventoryHere, readOwnTable, siteSettings } from './facts/own-xcat';
+import { clusterAddresses, readAddressing } from './facts/host-addresses';
+import { networkdLinks, resolvConfConflict } from './facts/network-managers';
+import { localDatabaseEngine, localInventory, readLocalTable, siteSettings } from './facts/own-xcat';
 import { packagedFileFacts } from './facts/packaged-files';
 import { resolvingFacts } from './facts/resolving';
 import { askServiceNode, locateServiceNodes } from './facts/service-nodes';
-import { flushingFacts, missingKeaDdns, namedVariantsInUse, nfsFacts, roleServiceFacts } from './facts/services';
+import { conflictingDnsUnits, flushFacts, missingKeaDdns, nfsFacts, serviceListFacts } from './facts/services';
 import { configuredSettings, requestedSettings, type Settings, virtualAddressesOf } from './facts/settings';
 import { delegationFacts, fileOwners, type StorageFacts, storageFacts } from './facts/shared-directory';
 import { toolFacts } from './facts/tools';
-import { starterFacts } from './facts/unit-starters';
+import { activatorFacts } from './facts/unit-starters';
 import {
+  addUnsharedFiles,
   filesNamingHosts,
   hostCredentials,
   hostFiles,
   hostWebFiles,
-  outsidePlaces,
-  usedPlaces,
-  withFiles,
+  pathsInUse,
+  unsharedPaths,
 } from './facts/unshared-paths';
-import { versionsHere } from './facts/versions';
-import { misansweredAddresses, requireXcatd, tableFacts } from './facts/xcat';
+import { localVersions } from './facts/versions';
+import { badFlowControlAddresses, requireXcatd, tableFacts } from './facts/xcat';
 import { orderOf } from './rules/registration';
 import { type Obstacle, takeoverObstacles } from './rules/takeover-obstacles';
 
 /**
  * `active`: this node is the management node. `passive`: it is set up, and is not the management node. `plain`: it was never set up.
  */
-export type Role = 'active' | 'passive' | 'plain';
+export type NodeSetupState = 'active' | 'passive' | 'plain';
 
 /**
  * The facts that can be collected about the site from this node. Collecting them changes nothing. To add one, add a line to the list at the
- * end, with one of the `factWrappers`. A higher layer builds its own questions on these: see checkQuestions in lib/check/inspect.ts.
+ * end, with one of the `queryBuilders`. A higher layer builds its own questions on these: see allFactQueries in lib/check/inspect.ts.
  *
  * With a `request`, the facts are for the options of that set-up instead of the registered ones.
  */
-export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
+export function factQueries(deadline: Deadline, request?: SetupOptions) {
   /** Undefined: no cluster software on this node. */
   const cluster = fact(() => (isInstalled('cibadmin') ? queryCluster({ deadline }) : undefined));
   const knownCluster = async () => valueIfKnown(await cluster());
@@ -93,11 +93,11 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
   /** The data set that this node belongs to. */
   const localSet = once(async () => valueIfKnown(await ownSet()));
   /** Taken from the cluster or, if that does not answer, from what was attached here since boot. */
-  const role = once(async (): Promise<Role> => {
+  const role = once(async (): Promise<NodeSetupState> => {
     const here = await knownCluster();
     const resources = here?.situation.resources ?? [];
     const isHere = resources.some(({ nodes }) => nodes.includes(here?.node ?? ''));
-    if (resources.length > 0 ? isHere : attachedSet() !== undefined) return 'active';
+    if (resources.length > 0 ? isHere : usedDataSet() !== undefined) return 'active';
     return (await localSet()) === undefined ? 'plain' : 'passive';
   });
   const isActiveHere = async () => (await role()) === 'active';
@@ -115,10 +115,10 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     const cib = await knownCib();
     return cib ? inspectDevices(cib) : {};
   });
-  const addresses = fact(() => heldAddresses(deadline));
+  const addresses = fact(() => nicAddresses(deadline));
   const storage = fact(async () => storageFacts(settingsOrSkip({ settings: await registered() }).directory, deadline));
 
-  const { ofSetup, ofXcat, ofData } = factWrappers({ cluster, role, settings, storage });
+  const { ofSetup, ofXcat, ofData } = queryBuilders({ cluster, role, settings, storage });
   /** Like `ofSetup`, for a list that is empty unless this node is active. */
   const listOnActive = <T>(gather: (settings: Settings) => Promise<T[]>) =>
     ofSetup(async (own) => ((await isActiveHere()) ? gather(own) : []));
@@ -141,7 +141,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
       records,
       clusterAddresses: here ? clusterAddresses(here.cib) : [],
     };
-    return addressingHere({ ...hosts, virtual: virtualAddressesOf(own) }, valueOrSkip(await tables()), deadline);
+    return readAddressing({ ...hosts, virtual: virtualAddressesOf(own) }, valueOrSkip(await tables()), deadline);
   });
 
   return {
@@ -156,7 +156,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     /** The data set that a removal has last copied back from the shared directory. */
     copiedBack: ofSetup(async ({ directory }) =>
       requiredValue(await storage()).kind === 'directory'
-        ? (await copiedBackFile(directory).read(deadline))?.set
+        ? (await removedManifestFile(directory).read(deadline))?.set
         : undefined,
     ),
     delegations: ofData((_, directory) => {
@@ -167,7 +167,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     /** What would happen if the active node were lost. Undefined if no node is active. */
     forecast: once(async () => {
       const here = await knownCluster();
-      return here && forecastLoss(here, deadline, fenceTraits());
+      return here && simulateNodeLoss(here, deadline, fenceTraits());
     }),
     /** corosync.conf; undefined where there is none. */
     corosync: once(() => readLocalFile(corosyncConf)),
@@ -184,11 +184,11 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     coveredMounts: ofXcat(async (_, directory) =>
       host.coveredMounts((await settings())?.attachments ?? [], directory, deadline),
     ),
-    diskHolders: ofXcat((_, directory) => (directory === undefined ? [] : endangeredProcesses(directory))),
+    diskHolders: ofXcat((_, directory) => (directory === undefined ? [] : processesToBeKilled(directory))),
     addresses,
     /** The hardware address of another host that answers for the virtual address; undefined: none, or not looked for. */
     otherHolder: ofSetup(async (own) =>
-      host.otherHolder(own, await isActiveHere(), (await knownCluster())?.situation, deadline),
+      host.findDuplicateAddress(own, await isActiveHere(), (await knownCluster())?.situation, deadline),
     ),
     /** This node's local users and groups. */
     accounts: fact(localAccounts),
@@ -211,29 +211,29 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     ),
     starters: fact(async () => {
       const cib = await knownCib();
-      return starterFacts(await engine(), cib ? registeredUnits(cib) : [], deadline);
+      return activatorFacts(await engine(), cib ? registeredUnits(cib) : [], deadline);
     }),
     services: fact(host.serviceFacts),
-    roleServices: ofXcat(async (_, directory) => roleServiceFacts(await knownCluster(), directory, deadline)),
-    flushing: fact(flushingFacts),
-    namedVariants: fact(async () => namedVariantsInUse(await knownCib(), hasExternalDns, deadline)),
+    roleServices: ofXcat(async (_, directory) => serviceListFacts(await knownCluster(), directory, deadline)),
+    flushing: fact(flushFacts),
+    namedVariants: fact(async () => conflictingDnsUnits(await knownCib(), hasExternalDns, deadline)),
     time: fact(() => host.timeFacts(deadline)),
-    room: fact(() => host.localRoom(deadline)),
+    room: fact(() => host.localFreeSpace(deadline)),
     tools: fact(toolFacts),
     missingAgents: once(host.missingAgents),
     /** What is assumed about an unknown distribution; undefined for a known one. */
-    assumptions: once(assumptions),
+    assumptions: once(assumedPlatformText),
     missingOfXcat: once(async () => xcatInstallationProblems((await settings())?.directory ?? '/')),
     versions: ofXcat(async (database) =>
-      versionsHere(database, deadline, undefined, valueIfKnown(await storage())?.records),
+      localVersions(database, deadline, undefined, valueIfKnown(await storage())?.records),
     ),
     cfgloc: ofData(async (_, directory) => parseCfgloc(await readCfgloc(deadline, directory))),
-    databaseAnswer: ofData((database, directory) => databaseAnswer(database, directory, deadline)),
+    databaseAnswer: ofData((database, directory) => queryDatabase(database, directory, deadline)),
     /** The database clients that lack access. Collected on the active node only. */
     withoutAccess: ofXcat(async (database) => ((await isActiveHere()) ? clientsWithoutAccess(database, deadline) : [])),
     /** Why the database server of this node cannot work on the shared data; undefined: it can. */
     databaseMisfit: ofData((database, directory) =>
-      directory === undefined ? undefined : databaseMisfit(database, directory, deadline),
+      directory === undefined ? undefined : serverIncompatibility(database, directory, deadline),
     ),
     mariadbUpgrade: ofData(async (database) =>
       database === 'mariadb' && (await isActiveHere())
@@ -241,7 +241,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
         : undefined,
     ),
     databaseFilesOutside: ofData(async (_, directory) =>
-      databaseFilesOutside(await settings(), directory, await isActiveHere(), deadline),
+      findUnsharedFiles(await settings(), directory, await isActiveHere(), deadline),
     ),
     xcatd: ofXcat(() => {
       requireXcatd();
@@ -251,7 +251,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     addressing,
     misanswered: listOnActive(async (own) => {
       const virtual = virtualAddressesOf(own).map(({ ip }) => ip);
-      return misansweredAddresses(valueOrSkip(await tables()).site, virtual);
+      return badFlowControlAddresses(valueOrSkip(await tables()).site, virtual);
     }),
     /** What the xcatd of each service node answers. With SQLite none can use the database, and none is asked. */
     serviceNodes: listOnActive(async (own) => {
@@ -277,11 +277,11 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
         registered: cib ? clusterAddresses(cib) : virtualAddressesOf(own).map(({ ip }) => ip),
         shared: own.attachments.map(({ path }) => path),
       };
-      return deadAddresses(site, deadline);
+      return obsoleteAddresses(site, deadline);
     }),
     /** The interfaces of all nodes; undefined where the virtual address is not started. */
     placement: ofXcat(async (_, directory) =>
-      directory === undefined ? undefined : activePlacement((await knownCluster())?.node, directory, deadline),
+      directory === undefined ? undefined : activeNodeNics((await knownCluster())?.node, directory, deadline),
     ),
     dhcp: ofXcat(async (_, directory) =>
       directory !== undefined && (await isActiveHere()) ? runningDhcp(directory, deadline) : undefined,
@@ -290,8 +290,8 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
       const rows = await fileTables();
       const paths = attachments.map(({ path }) => path);
       const shared = { directory, paths, isAttached: true, cib: await knownCib() };
-      const places = await outsidePlaces(await usedPlaces(async (table) => rows[table] ?? []), shared, deadline);
-      return withFiles(places, hostFiles(rows, shared).named);
+      const places = await unsharedPaths(await pathsInUse(async (table) => rows[table] ?? []), shared, deadline);
+      return addUnsharedFiles(places, hostFiles(rows, shared).named);
     }),
     /** The files that tables and boot files name, and that do not exist. */
     missingFiles: listOnActive(async ({ directory }) => missingFiles(await fileTables(), directory, deadline)),
@@ -301,7 +301,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     ),
     selinux: fact(selinuxState),
     networkdLinks: ofSetup(async (own) => networkdLinks(own, valueOrSkip(await addresses()))),
-    resolverObstacle: ofSetup(resolverObstacle),
+    resolverObstacle: ofSetup(resolvConfConflict),
     missingKeaDdns: ofXcat(async () => {
       if ((await role()) === 'passive') throw new NotApplicable('on the passive node, see services-installed');
       return missingKeaDdns(deadline);
@@ -313,7 +313,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
     /** Packages of the cluster and the database that may be upgraded at any time. */
     unattended: fact(async () => {
       const servers = { sqlite: [], postgresql: ['postgresql'], mariadb: ['mariadb'] };
-      return upgradedUnattended(['corosync', 'pacemaker', ...servers[await engine()]], deadline);
+      return autoUpgradedPackages(['corosync', 'pacemaker', ...servers[await engine()]], deadline);
     }),
     ssh: ofSetup(() => sshState(deadline)),
     dumps: fact(host.backupJobFiles),
@@ -327,7 +327,7 @@ export function siteQuestions(deadline: Deadline, request?: SetupOptions) {
   };
 }
 
-export type SiteQuestions = ReturnType<typeof siteQuestions>;
+export type FactQueries = ReturnType<typeof factQueries>;
 
 /**
  * A fact's wrapper says where its value comes from, and so when it does not apply and its checks are skipped:
@@ -337,14 +337,14 @@ export type SiteQuestions = ReturnType<typeof siteQuestions>;
  * - `ofXcat`: from xCAT's programs, or from paths such as /install, which lead to the shared directory on the active node
  * - `ofData`: from xCAT's data, which both nodes see on the shared directory
  */
-export function factWrappers({
+export function queryBuilders({
   cluster,
   role,
   settings,
   storage,
 }: {
   readonly cluster: () => Promise<Fact<Cluster | undefined>>;
-  readonly role: () => Promise<Role>;
+  readonly role: () => Promise<NodeSetupState>;
   readonly settings: () => Promise<Settings | undefined>;
   readonly storage: () => Promise<Fact<StorageFacts>>;
 }) {
@@ -374,15 +374,15 @@ export function factWrappers({
 /** The time to read all tables that name files, apart from the deadline of the other questions. */
 const fileTablesMs = 120_000;
 
-/** Extends siteQuestions with what only a set-up needs: facts about this node's own xCAT and the requested interface. */
-export function setupQuestions(deadline: Deadline, request: SetupOptions) {
-  const site = siteQuestions(deadline, request);
+/** Extends factQueries with what only a set-up needs: facts about this node's own xCAT and the requested interface. */
+export function setupFactQueries(deadline: Deadline, request: SetupOptions) {
+  const site = factQueries(deadline, request);
   const ownCfgloc = once(() => readLocalFile(cfglocFile) ?? null);
-  const ownEngine = once(engineHere);
-  const inventory = once(async () => inventoryHere(await ownEngine(), deadline));
+  const ownEngine = once(localDatabaseEngine);
+  const inventory = once(async () => localInventory(await ownEngine(), deadline));
   const ownRows = new Map<string, Promise<Row[]>>();
   const ownTable = (table: string, limit = deadline) => {
-    const rows = ownRows.get(table) ?? readOwnTable(table, limit);
+    const rows = ownRows.get(table) ?? readLocalTable(table, limit);
     ownRows.set(table, rows);
     return rows;
   };
@@ -393,7 +393,7 @@ export function setupQuestions(deadline: Deadline, request: SetupOptions) {
   const standardData = once(async () => ({
     directory: request.directory,
     paths: standardPaths(request.database),
-    isAttached: attachedSet() !== undefined,
+    isAttached: usedDataSet() !== undefined,
     cib: valueIfKnown(await site.cluster())?.cib,
   }));
   return {
@@ -402,14 +402,14 @@ export function setupQuestions(deadline: Deadline, request: SetupOptions) {
     ownEngine,
     inventory,
     /** The paths outside the standard ones that xCAT uses: this node's own xCAT on the first node, else the management node's. */
-    outside: fact(async () => outsidePlaces(await usedPlaces(ownTable), await standardData(), deadline)),
+    outside: fact(async () => unsharedPaths(await pathsInUse(ownTable), await standardData(), deadline)),
     hostFiles: fact(async () => hostFiles(await ownFileTables(), await standardData())),
     webFiles: fact(async () => hostWebFiles(await standardData())),
     /** The site's own files that name one of the pair's hosts. */
-    mentions: (pair: Parameters<typeof addressingHere>[0]) =>
+    mentions: (pair: Parameters<typeof readAddressing>[0]) =>
       fact(async () => {
         const tables = await ownFileTables();
-        const { exchange } = await addressingHere(pair, tables, Deadline.in(fileTablesMs));
+        const { exchange } = await readAddressing(pair, tables, Deadline.in(fileTablesMs));
         return filesNamingHosts(tables, exchange, (await standardData()).directory);
       })(),
     hostCredentials: fact(async () => hostCredentials({ policy: await ownTable('policy') }, await standardData())),
@@ -423,7 +423,7 @@ export function setupQuestions(deadline: Deadline, request: SetupOptions) {
 }
 
 /** The facts that every check can use. */
-export type Facts = Answers<SiteQuestions>;
+export type Facts = Results<FactQueries>;
 
 // Preconditions of checks. Each throws NotApplicable, with the reason, if it does not hold on this node now.
 
@@ -469,7 +469,7 @@ export function registeredCluster(facts: Facts): Cluster {
 }
 
 /** The obstacles to a takeover by the passive nodes that this check reports. */
-export function obstaclesFor(id: string, facts: Facts): Obstacle[] {
+export function obstaclesOfCheck(id: string, facts: Facts): Obstacle[] {
   const cluster = clusterOrSkip(facts);
   const { forecast } = facts;
   const all = forecast ? passiveNodes(cluster).flatMap((node) => takeoverObstacles(cluster, forecast, node)) : [];
@@ -483,7 +483,7 @@ export function isActive(facts: Facts): boolean {
     if (cluster && isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
   } else if (facts.role === 'plain') {
     settingsOrSkip(facts);
-    requireFinished(facts);
+    skipIfUnfinished(facts);
     registeredCluster(facts);
   }
   return facts.role === 'active';
@@ -500,7 +500,7 @@ export function requireTables(facts: Facts): void {
 }
 
 /** Skips the check during an unfinished set-up, which setup-finished reports. */
-export function requireFinished({ unfinished }: Facts): void {
+export function skipIfUnfinished({ unfinished }: Facts): void {
   if (valueIfKnown(unfinished)) throw new NotApplicable('a run of xcatha-setup was interrupted, see setup-finished');
 }
 
@@ -512,14 +512,14 @@ export function isGroupInTransition({ cib, situation }: Cluster): boolean {
   if (situation.resources.some(isInTransition)) return true;
   const { resources, failures } = situation;
   const isComplete = resources.every(({ role }) => role !== 'Stopped');
-  if (isComplete || failures.some(({ code }) => code !== ReturnCode.degraded) || stoppedOnPurpose(cib).length > 0)
+  if (isComplete || failures.some(({ code }) => code !== ReturnCode.degraded) || disabledResourceIds(cib).length > 0)
     return false;
   const begun = operations(cib).filter((one) => one.task === 'start' || isProbe(one));
   return begun.some(({ ended }) => Date.now() / 1000 - ended < pauseSeconds);
 }
 
 /** Whether this node's data set was copied back to another node. */
-export function isCopiedBack({ copiedBack, localSet }: Facts): boolean {
+export function wasRemovedElsewhere({ copiedBack, localSet }: Facts): boolean {
   return localSet !== undefined && valueIfKnown(copiedBack) === localSet;
 }
 

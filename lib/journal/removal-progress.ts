@@ -2,7 +2,7 @@ import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import type { ServiceName } from '../services/catalogue';
 import { forgetListings } from '../xcat/records/listings';
-import { writeLocalSet } from '../xcat/records/local-set';
+import { writeLocalSetId } from '../xcat/records/local-set';
 
 /** The progress of a removal, so that it can resume after being killed. */
 const progressFile = '/var/lib/xcatha/home.json';
@@ -45,8 +45,8 @@ export function savedProgress(set: string): CopyProgress | undefined {
 }
 
 /** From now on the node belongs to no data set. */
-export async function forgetSet(): Promise<void> {
-  await writeLocalSet(undefined);
+export async function clearDataSetMembership(): Promise<void> {
+  await writeLocalSetId(undefined);
   removeFile(progressFile);
   forgetListings();
 }

@@ -1,7 +1,7 @@
 import type { Deadline } from './deadline';
 import type { ReasonId } from './exit-reasons';
 import type { Log } from './log';
-import type { KnownValues, ParameterTable, ParameterValues } from './parameters';
+import type { ParameterTable, ParameterValues, StopParameters } from './parameters';
 import type { ReturnCode } from './return-codes';
 
 /** An action advertised in the meta-data. Times are in whole seconds, as in the meta-data and the cluster configuration. */
@@ -56,7 +56,7 @@ export interface ActionContext {
 export interface AgentActions<T extends ParameterTable> {
   start(values: ParameterValues<T>, context: ActionContext): Promise<void>;
   /** Receives only the valid parameters, because an invalid one must never make a stop fail. */
-  stop(values: KnownValues<T>, context: ActionContext): Promise<void>;
+  stop(values: StopParameters<T>, context: ActionContext): Promise<void>;
   monitor(values: ParameterValues<T>, context: ActionContext): Promise<Outcome>;
   /** Whether a start on this node is on record. A probe that runs out of time is then only degraded. */
   isStarted?(instance: string): boolean;

@@ -10,7 +10,7 @@ import {
   parameterTexts,
   parseParameters,
   parseValidParameters,
-  withoutBadReloadable,
+  splitInvalidReloadable,
 } from './parameters';
 import { ReturnCode } from './return-codes';
 
@@ -86,12 +86,12 @@ async function runClusterAction<T extends ParameterTable>(
   const instance = environment.instance ?? agent.definition.name;
   const log = openLog(`${agent.definition.name}(${instance})[${process.pid}]`, around.env, around.reportDeadline);
   const table = agent.definition.parameters;
-  const { usable, ignored, problems } = withoutBadReloadable(table, parameterTexts(table, around.env));
+  const { usable, ignored, problems } = splitInvalidReloadable(table, parameterTexts(table, around.env));
   const context: ActionContext = {
     ...environment,
     instance,
     ignoredParameters: ignored,
-    deadline: Deadline.in(actionBudget(action, environment.timeoutMs, agent.definition.actions)).reserving(
+    deadline: Deadline.in(actionBudgetMs(action, environment.timeoutMs, agent.definition.actions)).reserving(
       around.elapsedMs ?? 0,
     ),
     log,
@@ -214,7 +214,7 @@ export function readEnvironment(action: string, env: NodeJS.ProcessEnv) {
 }
 
 /** Returns how long the action may take, in ms. This is less than Pacemaker's timeout, so that the agent returns before it is killed. */
-export function actionBudget(
+export function actionBudgetMs(
   action: string,
   timeoutMs: number | undefined,
   advertised: readonly AdvertisedAction[],

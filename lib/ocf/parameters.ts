@@ -40,7 +40,7 @@ export type ParameterValues<T extends ParameterTable> = {
 };
 
 /** The values that stop receives. Even a required one may be missing. */
-export type KnownValues<T extends ParameterTable> = {
+export type StopParameters<T extends ParameterTable> = {
   readonly [K in keyof T]: ValueOf<T[K]> | (T[K] extends { default: string } ? never : undefined);
 };
 
@@ -74,7 +74,7 @@ export function parseParameters<T extends ParameterTable>(table: T, texts: Param
 }
 
 /** Separates out the invalid values of reloadable parameters, which actions ignore. */
-export function withoutBadReloadable(table: ParameterTable, texts: ParameterTexts) {
+export function splitInvalidReloadable(table: ParameterTable, texts: ParameterTexts) {
   const bad = Object.entries(table).filter(
     ([name, row]) => row.reloadable && texts[name] !== undefined && parameterProblem(row, texts[name]) !== undefined,
   );
@@ -84,14 +84,14 @@ export function withoutBadReloadable(table: ParameterTable, texts: ParameterText
 }
 
 /** Parses the valid parameters and uses the defaults for the rest, because stop must clean up even if a parameter has become invalid. */
-export function parseValidParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): KnownValues<T> {
+export function parseValidParameters<T extends ParameterTable>(table: T, texts: ParameterTexts): StopParameters<T> {
   const values: Record<string, unknown> = {};
   for (const [name, parameter] of Object.entries(table)) {
     const given = texts[name];
     const text = given !== undefined && parameterProblem(parameter, given) === undefined ? given : parameter.default;
     if (text !== undefined) values[name] = types[parameter.type].parse(text);
   }
-  return values as KnownValues<T>;
+  return values as StopParameters<T>;
 }
 
 /** Returns the problem with one parameter's value, or undefined. Does not examine the system. */

@@ -45,7 +45,7 @@ const knownWords = new Set<string>();
 let knowsHosts = false;
 
 /** Keeps maskKeys from taking the names in this text for keys. Returns the text. */
-export function knownName<T extends string | undefined>(text: T): T {
+export function exemptFromMasking<T extends string | undefined>(text: T): T {
   for (const word of text?.match(nameWord) ?? []) knownWords.add(word);
   return text;
 }
@@ -54,7 +54,7 @@ export function knownName<T extends string | undefined>(text: T): T {
 function holdsBesideNames(run: string, test: (run: string) => boolean): boolean {
   if (!test(run)) return false;
   if (!knowsHosts)
-    knownName(`${hostname()} ${attempt(() => readFileSync('/etc/hosts', 'latin1'))?.replace(/#.*/g, '')}`);
+    exemptFromMasking(`${hostname()} ${attempt(() => readFileSync('/etc/hosts', 'latin1'))?.replace(/#.*/g, '')}`);
   knowsHosts = true;
   return test(run.replace(nameWord, (word) => (knownWords.has(word) ? '' : word)));
 }

@@ -67,7 +67,7 @@ const longestWaitSeconds = 5;
  * Waits for about `limitMs` at most until the cluster is idle. Returns whether it is. A monitor whose first result is "degraded" stays on
  * record as pending, and newer releases of crm_resource wait for that forever: so the controller is asked in between.
  */
-export async function clusterAtRest(limitMs: number, stop?: AbortSignal): Promise<boolean> {
+export async function waitForIdleCluster(limitMs: number, stop?: AbortSignal): Promise<boolean> {
   const deadline = Deadline.in(limitMs);
   const args = ['--wait', `--timeout=${Math.min(Math.ceil(limitMs / 1000), longestWaitSeconds)}s`];
   do {

@@ -1,6 +1,6 @@
 import { deflateSync, inflateSync } from 'node:zlib';
 import { jsonValue } from '../host/files/json';
-import { hasShape, type Shape } from '../host/files/shape';
+import { passesValidation, type Validator } from '../host/files/shape';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { type Attribute, readAttribute, setAttribute } from './node-attributes';
@@ -22,13 +22,13 @@ export function encodedRecord(record: object): string {
 /** The records of all nodes. One that has another shape, as another release's may, is left out. */
 export async function readRecords<T>(
   attribute: Attribute,
-  shape: Shape<T>,
+  shape: Validator<T>,
   deadline: Deadline,
 ): Promise<Map<string, T>> {
   const records = [...(await readAttribute(attribute, deadline))].flatMap(([node, text]) => {
     const json = attempt(() => inflateSync(Buffer.from(text, 'base64url'), { maxOutputLength }).toString());
     const record = jsonValue(json);
-    return hasShape(record, shape) ? [[node, record] as const] : [];
+    return passesValidation(record, shape) ? [[node, record] as const] : [];
   });
   return new Map(records);
 }

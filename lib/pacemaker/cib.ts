@@ -1,5 +1,5 @@
 import { Failure, shortened } from '../ocf/failure';
-import { knownName } from '../ocf/secrets';
+import { exemptFromMasking } from '../ocf/secrets';
 
 /** An XML element without text content: the CIB and the output of Pacemaker's tools use only attributes. */
 export interface XmlElement {
@@ -125,7 +125,7 @@ export function allNodes(cib: Cib): string[] {
 /** The names of the cluster nodes, also of those that are down; without remote and guest nodes. */
 export function clusterNodes(cib: Cib): string[] {
   return listedNodes(cib).flatMap(({ attributes: { type = 'member', uname = '' } }) =>
-    type === 'member' ? [knownName(uname)] : [],
+    type === 'member' ? [exemptFromMasking(uname)] : [],
   );
 }
 
@@ -184,7 +184,7 @@ export const metaOf = (resource: XmlElement | undefined) => (resource ? valuesOf
 
 /** The nvpairs in an element's own sets of one kind (`instance_attributes`, `meta_attributes`, ...), those under a rule left out. */
 export function nvpairsOf(element: XmlElement, setName: string): XmlElement[] {
-  return unconditionalSets(element, setName).flatMap((set) => childrenOf(set, 'nvpair'));
+  return nvsetsWithoutRules(element, setName).flatMap((set) => childrenOf(set, 'nvpair'));
 }
 
 /** Like nvpairsOf, but returns names and values. If a name is repeated, the first value wins, as in Pacemaker. */
@@ -194,7 +194,7 @@ export function valuesOf(element: XmlElement, setName: string): Record<string, s
 }
 
 /** Returns an element's own sets of one kind, except those that have a rule or are an id-ref. */
-export function unconditionalSets(element: XmlElement, setName: string): XmlElement[] {
+export function nvsetsWithoutRules(element: XmlElement, setName: string): XmlElement[] {
   return childrenOf(element, setName).filter(
     (set) => set.attributes.id !== undefined && childrenOf(set, 'rule').length === 0,
   );

@@ -1,7 +1,7 @@
 import { readLocalFile } from '../host/files/local-file';
 import { textLines } from '../host/files/text-file';
 import { Failure } from '../ocf/failure';
-import { knownName } from '../ocf/secrets';
+import { exemptFromMasking } from '../ocf/secrets';
 
 export const corosyncConf = '/etc/corosync/corosync.conf';
 
@@ -43,7 +43,7 @@ export function corosyncValues(text: string, path: string): string[] {
 export function corosyncNodes(text = readLocalFile(corosyncConf) ?? '') {
   return parseSections(text)
     .filter(({ path }) => path === 'nodelist.node')
-    .map(({ values }) => ({ name: knownName(values.get('name')), address: values.get('ring0_addr') }));
+    .map(({ values }) => ({ name: exemptFromMasking(values.get('name')), address: values.get('ring0_addr') }));
 }
 
 /** Whether a corosync.conf configures a quorum device. An empty `device` section does not count. */

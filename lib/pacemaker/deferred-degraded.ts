@@ -1,5 +1,5 @@
 import { run } from '../host/programs/run';
-import { forget, recall, remember } from '../host/run-state';
+import { dropState, loadState, storeState } from '../host/run-state';
 import type { Deadline } from '../ocf/deadline';
 import { attempt, succeeds } from '../ocf/failure';
 import { degradedPrefix, deleteAttribute, nodeAttributes, setAttribute } from './node-attributes';
@@ -38,7 +38,7 @@ const measurements = [
 ];
 
 /** The monitor that a node attribute reports as degraded; undefined for any other attribute. */
-export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | undefined {
+export function parseDegradedAttribute(name: string): Omit<ClusterAction, 'node'> | undefined {
   const [, resource, interval] = new RegExp(`^${degradedPrefix}(.+)-(\\d+)$`).exec(name) ?? [];
   return resource === undefined ? undefined : { resource, interval: Number(interval) };
 }
@@ -48,7 +48,7 @@ export function monitorOfAttribute(name: string): Omit<ClusterAction, 'node'> | 
  * its entry is still pending. After any failure it returns false, and the monitor must exit with 190. So it does after the deadline: on a
  * starved host, even starting a program can take the rest of Pacemaker's timeout. Never throws.
  */
-export async function deferDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
+export async function publishDegraded(monitor: ClusterAction, reason: string, deadline: Deadline): Promise<boolean> {
   if (deadline.passed()) return false;
   const { resource, node, interval } = monitor;
   // The CIB is asked because a monitor is also scheduled anew without a start: after a cleanup, a reload or maintenance mode.
@@ -57,14 +57,14 @@ export async function deferDegraded(monitor: ClusterAction, reason: string, dead
   const { code } = await run('cibadmin', query, { timeoutMs: toolMs, deadline });
   // Each change of the attribute makes the scheduler run.
   const cause = measurements.reduce((text, pattern) => text.replace(pattern, ''), reason);
-  const isNew = code === noMatch && recall(memoryOf(resource, interval)) !== cause;
+  const isNew = code === noMatch && loadState(memoryOf(resource, interval)) !== cause;
   if (!(code === 0 || isNew) || deadline.passed()) return false;
   try {
-    remember(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);
+    storeState(memoryOf(resource), [...new Set([...publishedIntervals(resource), interval])]);
     // Pacemaker's tools refuse an argument that is not ASCII in the C locale. The log has the reason unchanged.
     const text = reason.replace(/[^ -~]/gu, '?');
     await setAttribute(nodeAttributes.degraded(resource, interval), text, { node, deadline: deadline.within(toolMs) });
-    remember(memoryOf(resource, interval), cause);
+    storeState(memoryOf(resource, interval), cause);
     return code === 0;
   } catch {
     return false;
@@ -75,23 +75,23 @@ export async function deferDegraded(monitor: ClusterAction, reason: string, dead
  * Deletes the attribute of a monitor that is no longer degraded; after a stop (interval 0), those of all monitors of the resource. Runs no
  * program if there is no attribute. The next call retries a deletion that failed or had no time. Never throws.
  */
-export async function withdrawDegraded(action: ClusterAction, deadline: Deadline): Promise<void> {
+export async function unpublishDegraded(action: ClusterAction, deadline: Deadline): Promise<void> {
   const { resource, node } = action;
   const over = publishedIntervals(resource).filter((one) => action.interval === 0 || one === action.interval);
   for (const interval of over) {
     if (deadline.passed()) return;
-    attempt(() => forget(memoryOf(resource, interval)));
+    attempt(() => dropState(memoryOf(resource, interval)));
     const target = { node, deadline: deadline.within(toolMs) };
     if (!(await succeeds(deleteAttribute(nodeAttributes.degraded(resource, interval), target)))) continue;
     const left = publishedIntervals(resource).filter((one) => one !== interval);
     // If /run is full, the attribute is deleted once more by the next call.
-    attempt(() => (left.length > 0 ? remember(memoryOf(resource), left) : forget(memoryOf(resource))));
+    attempt(() => (left.length > 0 ? storeState(memoryOf(resource), left) : dropState(memoryOf(resource))));
   }
 }
 
 /** The monitors of a resource that have an attribute. Pacemaker runs one action of a resource at a time. */
 function publishedIntervals(resource: string): number[] {
-  const intervals = recall(memoryOf(resource));
+  const intervals = loadState(memoryOf(resource));
   return Array.isArray(intervals) ? intervals.filter((one) => typeof one === 'number') : [];
 }
 

@@ -20,7 +20,7 @@ export interface Scenario {
 }
 
 /** The cluster after a simulation. */
-export interface Simulated {
+export interface SimulatedCluster {
   /** Without the scenario's added constraints. */
   readonly cib: Cib;
   readonly resources: readonly ResourceStatus[];
@@ -36,7 +36,7 @@ const stalled = /An invalid transition was produced/;
  * Runs transitions, in which every action succeeds, until one leaves all resources where they were.
  * @throws Error if crm_simulate fails or the cluster does not settle; Failure `unreadable-xml`; system errors.
  */
-export function simulate(cib: Cib, scenario: Scenario, deadline: Deadline): Promise<Simulated> {
+export function simulate(cib: Cib, scenario: Scenario, deadline: Deadline): Promise<SimulatedCluster> {
   // crm_simulate writes the CIB, which may hold passwords, to a shadow file.
   return withPrivateDirectory(async (directory) => {
     const saved = join(directory, 'result.xml');

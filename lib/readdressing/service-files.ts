@@ -4,7 +4,7 @@ import { unitProcesses } from '../host/programs/unit-processes';
 import { restartUnit } from '../host/programs/units';
 import { Deadline } from '../ocf/deadline';
 import type { StepIo } from '../runner/step';
-import { changedSettings, hostFinder, otherMentions, withLines } from '../services/data/settings';
+import { changedSettings, hostFinder, remainingHostMentions, withLineNumbers } from '../services/data/settings';
 import {
   readdressedFiles,
   readdressUnit,
@@ -30,8 +30,8 @@ export function readdressPlan({ files, settings }: SiteConfiguration, exchange: 
 }
 
 /** The lines of a plan for the settings that keep naming one of the hosts. */
-export function mentionsPlan({ files, settings }: SiteConfiguration, exchange: ServerReplacements): string[] {
-  return [...otherMentions(files, exchange, settings)].map(
+export function hostMentionLines({ files, settings }: SiteConfiguration, exchange: ServerReplacements): string[] {
+  return [...remainingHostMentions(files, exchange, settings)].map(
     ([path, mentions]) => `leave unchanged in ${path}, for you to review: ${sampleText(mentions)}`,
   );
 }
@@ -54,7 +54,7 @@ function partnerProblem({ files, partners = [] }: SiteConfiguration, exchange: S
   const hostIn = hostFinder(exchange);
   const partner = partners.find(({ text }) => hostIn(text));
   if (!partner) return undefined;
-  const [place] = withLines(files.get(partner.path) ?? '', [[partner.start, partner.path]]);
+  const [place] = withLineNumbers(files.get(partner.path) ?? '', [[partner.start, partner.path]]);
   return (
     `${place} makes ${hostIn(partner.text)} a DHCP failover peer, but the cluster runs one DHCP server, at the virtual address: ` +
     "remove the `failover peer` statements or Kea's high-availability hook; " +
@@ -63,7 +63,7 @@ function partnerProblem({ files, partners = [] }: SiteConfiguration, exchange: S
 }
 
 /** Replaces server addresses in the configuration of the running services, and updates DNS for this node's current virtual addresses. */
-export async function readdressRunning(
+export async function readdressDnsAndDhcp(
   site: SiteTable,
   exchange: ServerReplacements,
   warn: StepIo['warn'],

@@ -8,10 +8,10 @@ import { conserver, remakeConserverEntries } from '../services/consoles';
 import type { Addressing } from '../xcat/references/addressing';
 import {
   bootFilesText,
-  type ReplacedWords,
+  collectUndoData,
+  type ReplacementUndoData,
   replaceServersInFiles,
   restoreInFiles,
-  wordsToReplace,
 } from '../xcat/references/boot-files';
 import { applyChanges, changeLines, undoChanges } from '../xcat/references/change';
 import type { TableRows } from '../xcat/references/rows';
@@ -41,18 +41,18 @@ export interface References {
 }
 
 /** What each attempt has changed on a running pair. The first node changes only its copy of the data, and notes nothing. */
-export interface AttributesMemo {
-  readonly attempts: readonly { readonly changes: readonly AttributeChange[]; readonly words: ReplacedWords }[];
+export interface CorrectionsUndo {
+  readonly attempts: readonly { readonly changes: readonly AttributeChange[]; readonly words: ReplacementUndoData }[];
 }
 
-export function planOf(found: References): string[] {
+export function correctionPlan(found: References): string[] {
   const { changes, files, tables } = found;
   return [
     ...changeLines(changes),
     ...(files.length > 0
       ? [`replace the address in boot files, without nodeset: ${bootFilesText(files, tables)}`]
       : []),
-    ...runningNodeLines(found),
+    ...updateNodesAdvice(found),
   ];
 }
 
@@ -60,9 +60,9 @@ export function planOf(found: References): string[] {
  * Corrects the references that `find` returns, and repeats if one of those attributes was edited meanwhile. Returns the first result. The
  * site table changes last, so that a resumed run prints the commands for running nodes again.
  */
-export async function correct(find: () => Promise<References>, work: StepIo): Promise<References> {
+export async function correctAll(find: () => Promise<References>, work: StepIo): Promise<References> {
   const first = await find();
-  for (const line of runningNodeLines(first)) work.say(line);
+  for (const line of updateNodesAdvice(first)) work.say(line);
   for (let round = 1, found = first; ; round++, found = await find()) {
     await replaceServersInFiles(found.files, found.addressing.exchange, work);
     // As lines that stay: they are the record of the former values.
@@ -77,14 +77,14 @@ export async function correct(find: () => Promise<References>, work: StepIo): Pr
 }
 
 /** Like `correct`, for a running pair: notes each attempt for `undoCorrections`, and updates the consoles. */
-export async function correctRunning(
+export async function correctLivePair(
   find: () => Promise<References>,
-  work: StepRun<AttributesMemo, unknown>,
+  work: StepRun<CorrectionsUndo, unknown>,
 ): Promise<References> {
   const attempts = [...(work.memo?.attempts ?? [])];
-  const first = await correct(async () => {
+  const first = await correctAll(async () => {
     const found = await find();
-    attempts.push({ changes: found.changes, words: wordsToReplace(found.files, found.addressing.exchange) });
+    attempts.push({ changes: found.changes, words: collectUndoData(found.files, found.addressing.exchange) });
     await work.note({ attempts });
     return found;
   }, work);
@@ -93,7 +93,7 @@ export async function correctRunning(
 }
 
 /** Reverts what the attempts have changed. The data must be attached. */
-export async function undoCorrections(work: StepUndo<AttributesMemo>): Promise<void> {
+export async function undoCorrections(work: StepUndo<CorrectionsUndo>): Promise<void> {
   const { memo, progress } = work;
   for (const { changes, words } of memo.attempts.toReversed()) {
     await undoChanges(changes, { progress });
@@ -102,7 +102,7 @@ export async function undoCorrections(work: StepUndo<AttributesMemo>): Promise<v
   await updateConsoles(memo, work);
 }
 
-export function runningNodeLines(found: References): string[] {
+export function updateNodesAdvice(found: References): string[] {
   const commands = nodeCommands(found);
   if (commands.length === 0) return [];
   return [
@@ -131,7 +131,7 @@ export function affectsConserver(changes: readonly AttributeChange[]): boolean {
 }
 
 /** Runs makeconservercf if the changes affect conserver. A failure is only a warning, since the tables are already correct. */
-async function updateConsoles({ attempts }: AttributesMemo, { warn }: Pick<StepIo, 'warn'>): Promise<void> {
+async function updateConsoles({ attempts }: CorrectionsUndo, { warn }: Pick<StepIo, 'warn'>): Promise<void> {
   if (!affectsConserver(attempts.flatMap(({ changes }) => changes))) return;
   await sleep(cacheMs);
   await remakeConserverEntries(Deadline.in(makeMs)).catch((error: unknown) =>

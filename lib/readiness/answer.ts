@@ -1,18 +1,18 @@
 import { uptimeSeconds } from '../host/clock';
 import { sendProbes } from '../host/network/firewall-probe';
 import { valueIfKnown } from '../inspection/fact';
-import { siteQuestions } from '../inspection/questions';
+import { factQueries } from '../inspection/questions';
 import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
 import { nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { saveState } from './cache';
 import { readReadiness } from './exchange';
 import { publishAnswer, type TestRequest, withdrawReadiness } from './messages';
-import { probedPorts, publishNeeds } from './needs';
+import { probedPorts, publishRequirements } from './needs';
 import { isExemptFromReporting } from './verdict';
 
 /** For each passive node, the last request that the active node answered, and when (in seconds since boot). */
-export interface Answered {
+export interface AnsweredRequests {
   readonly activeSince: number;
   readonly nodes: Readonly<Record<string, { readonly id: string; readonly uptime: number; readonly isStale?: true }>>;
 }
@@ -20,7 +20,7 @@ export interface Answered {
 interface Work {
   readonly activeSince: number;
   /** Undefined if this node has just become active. */
-  readonly last: Answered | undefined;
+  readonly last: AnsweredRequests | undefined;
   readonly fresh: ReadonlyMap<string, TestRequest>;
   /** Nodes whose tests have stopped, and which therefore cannot correct their public attribute. */
   readonly silent: readonly string[];
@@ -28,7 +28,7 @@ interface Work {
 
 /** The active node's part of the readiness test. It waits until the group has started, so that no attribute interrupts a takeover. */
 export async function answerRequests({ activeSince, last, fresh, silent }: Work, deadline: Deadline): Promise<void> {
-  const site = siteQuestions(deadline);
+  const site = factQueries(deadline);
   const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
   if (!cluster || !settings || cluster.situation.activeNode !== cluster.node) return;
@@ -44,9 +44,9 @@ export async function answerRequests({ activeSince, last, fresh, silent }: Work,
   const requests = [...fresh].filter(([node]) => node !== cluster.node);
   for (const [node, { id }] of requests) nodes[node] = { id, uptime: uptimeSeconds() };
   // Save first, so that a failed answer is retried at the next request rather than on every run.
-  await saveState('answered', { activeSince, nodes } satisfies Answered);
+  await saveState('answered', { activeSince, nodes } satisfies AnsweredRequests);
   if (requests.length === 0) return;
-  const needs = await publishNeeds(settings, cluster.cib, deadline);
+  const needs = await publishRequirements(settings, cluster.cib, deadline);
   for (const [, { address }] of requests) {
     if (address) await sendProbes(address, probedPorts(needs), deadline);
   }

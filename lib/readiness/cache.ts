@@ -11,7 +11,7 @@ export const stateDirectory = '/run/xcatha-compare';
 const pauseFactor = 1000;
 
 /** What an earlier run of the timer has saved since the boot. */
-export function recallState<T>(name: string): T | undefined {
+export function loadCached<T>(name: string): T | undefined {
   return jsonValue(readLocalFile(join(stateDirectory, `${name}.json`))) as T | undefined;
 }
 
@@ -36,7 +36,7 @@ export async function cached<T>(
   work: (former: T | undefined) => Promise<T>,
   { key, maxSeconds = 3600, isCurrent = () => true }: CacheOptions<T>,
 ): Promise<T> {
-  const saved = recallState<{ readonly key: string; readonly value: T; readonly due: number }>(name);
+  const saved = loadCached<{ readonly key: string; readonly value: T; readonly due: number }>(name);
   const began = uptimeSeconds();
   if (saved?.key === key && began < saved.due && isCurrent(saved.value)) return saved.value;
   const value = await work(saved?.value);

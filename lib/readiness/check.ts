@@ -1,12 +1,12 @@
 import { type Finding, headed, mergeFindings, ok, partsOf } from '../findings/finding';
-import { type Answers, NotApplicable, once, valueIfKnown } from '../inspection/fact';
-import { type Check, check, type SiteQuestions } from '../inspection/questions';
+import { NotApplicable, once, type Results, valueIfKnown } from '../inspection/fact';
+import { type Check, check, type FactQueries } from '../inspection/questions';
 import type { Deadline } from '../ocf/deadline';
 import { comparisons } from './comparison/comparisons';
 import { readReadiness } from './exchange';
 import { type Readiness, readinessText } from './verdict';
 
-export function verdictQuestions(site: SiteQuestions, deadline: Deadline) {
+export function verdictFactQueries(site: FactQueries, deadline: Deadline) {
   return {
     /** The last verdicts of the passive nodes. */
     readiness: once(async () => {
@@ -17,7 +17,7 @@ export function verdictQuestions(site: SiteQuestions, deadline: Deadline) {
 }
 
 /** Shows the verdicts of the readiness test, whose own rules need an exchange with the active node that `check` does not wait for. */
-export const readinessCheck: Check<Answers<SiteQuestions & ReturnType<typeof verdictQuestions>>> = check(
+export const readinessCheck: Check<Results<FactQueries & ReturnType<typeof verdictFactQueries>>> = check(
   'nodes-ready',
   'the passive node has passed its readiness test',
   (facts) => {

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { isActive } from '../host/programs/units';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
-import { forecastLoss } from '../inspection/facts/forecast';
+import { simulateNodeLoss } from '../inspection/facts/forecast';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { nodeAttributes, readAttribute, setAttribute } from '../pacemaker/node-attributes';
 import { compareTimer } from './comparison/refresh';
 import { isIncomplete, readVerdicts } from './messages';
-import { notReportingFinding, type Published, type Readiness, readinessOf } from './verdict';
+import { notReportingFinding, type Readiness, readinessOf, type Verdicts } from './verdict';
 
 /** Enough for a test that is under way to end, and for the timers of both nodes to run once more. */
 const freshMs = 150_000;
@@ -15,7 +15,7 @@ const freshMs = 150_000;
 export async function readReadiness(
   cluster: Cluster,
   deadline: Deadline,
-  loss = forecastLoss(cluster, deadline),
+  loss = simulateNodeLoss(cluster, deadline),
 ): Promise<Readiness[]> {
   const [forecast, published] = await Promise.all([loss, readPublished(deadline)]);
   return forecast ? readinessOf(cluster, forecast, published, Date.now() / 1000) : [];
@@ -45,7 +45,7 @@ export async function freshReadiness(cluster: Cluster, deadline: Deadline): Prom
   });
 }
 
-async function readPublished(deadline: Deadline): Promise<Published> {
+async function readPublished(deadline: Deadline): Promise<Verdicts> {
   const [verdicts, testing, isTimerActive] = await Promise.all([
     readVerdicts(deadline),
     readAttribute(nodeAttributes.testSupported, deadline),

@@ -2,7 +2,7 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { neededPrimitives } from '../cluster/state/dependencies';
 import { readLocalFile } from '../host/files/local-file';
-import { heldAddresses } from '../host/network/addresses';
+import { nicAddresses } from '../host/network/addresses';
 import { interfaceNames, kernelNic, linkState } from '../host/network/interfaces';
 import { isSamePort, listeningSockets } from '../host/network/sockets';
 import { apacheConfiguration } from '../host/programs/apache';
@@ -11,7 +11,7 @@ import type { LoadedModules } from '../host/programs/perl';
 import { procText, programName } from '../host/programs/processes';
 import { failureCause, isInstalled, run } from '../host/programs/run';
 import { unitDefinition } from '../host/programs/unit-definition';
-import { type Answers, type Fact, fact, NotApplicable, once } from '../inspection/fact';
+import { type Fact, fact, NotApplicable, once, type Results } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Settings } from '../inspection/facts/settings';
 import type { Facts } from '../inspection/questions';
@@ -25,14 +25,14 @@ import { cached } from './cache';
 import type { FirewallFacts } from './firewall';
 import { gatewayFindings } from './gateway';
 import type { ServicePort } from './messages';
-import { comparedVersions, type Needs, portsOf, webServerProgram } from './needs';
+import { comparedVersions, portsOf, type Requirements, webServerProgram } from './needs';
 import { webFindings } from './web-server';
 
 /** The result of the exchange with the active node. */
 export interface ExchangeResult {
   readonly activeNode: string;
   /** Undefined if it has published none. */
-  readonly needs: Needs | undefined;
+  readonly needs: Requirements | undefined;
   readonly blocked: readonly ServicePort[];
   /** How far this node's clock is at least ahead of the active node's, in seconds; negative if it is behind. */
   readonly clockAhead: number;
@@ -41,21 +41,21 @@ export interface ExchangeResult {
 }
 
 /** All facts that the readiness test uses. */
-export interface ReadinessFacts extends Facts, FirewallFacts, Answers<ReturnType<typeof readinessQuestions>> {
+export interface ReadinessFacts extends Facts, FirewallFacts, Results<ReturnType<typeof readinessFactQueries>> {
   /** That of the check site-units. */
   readonly siteUnits: Fact<readonly LocalUnit[]>;
 }
 
 const limitMs = 15_000;
 
-/** The facts that a passive node collects in addition to siteQuestions. Collecting them changes nothing. */
-export function readinessQuestions(
+/** The facts that a passive node collects in addition to factQueries. Collecting them changes nothing. */
+export function readinessFactQueries(
   exchanged: ExchangeResult,
   cluster: Cluster,
   settings: Settings,
   deadline: Deadline,
 ) {
-  const ofNeeds = <T>(gather: (needs: Needs) => T | Promise<T>) => fact(() => gather(needsOrSkip(exchanged)));
+  const ofNeeds = <T>(gather: (needs: Requirements) => T | Promise<T>) => fact(() => gather(needsOrSkip(exchanged)));
   return {
     exchanged: once(() => exchanged),
     needs: ofNeeds((needs) => needs),
@@ -75,7 +75,7 @@ export function readinessQuestions(
     webServerError: ofNeeds((all) => webServerError(all, settings, deadline)),
     webFaults: ofNeeds((all) => webFaults(all, settings, exchanged.activeNode, deadline)),
     gatewayFaults: ofNeeds(async ({ gateways = [] }) =>
-      gatewayFindings(gateways, await heldAddresses(deadline), exchanged.activeNode, deadline),
+      gatewayFindings(gateways, await nicAddresses(deadline), exchanged.activeNode, deadline),
     ),
     moduleFailure: ofNeeds(({ modules = [] }) => moduleFailure(modules, deadline)),
     missingLocales: ofNeeds(({ locales = [] }) => missingLocales(locales, deadline)),
@@ -90,13 +90,13 @@ export function readinessQuestions(
   };
 }
 
-function needsOrSkip({ activeNode, needs }: ExchangeResult): Needs {
+function needsOrSkip({ activeNode, needs }: ExchangeResult): Requirements {
   if (needs) return needs;
   throw new NotApplicable(`${activeNode} has not reported its requirements`);
 }
 
 /** The daemons and start commands that cannot run here, by service. */
-async function programFaults({ services }: Needs, deadline: Deadline) {
+async function programFaults({ services }: Requirements, deadline: Deadline) {
   const wanted = services.flatMap(({ name, units, programs }) => {
     const commands = units.flatMap((unit) => unitDefinition(unit).startCommands);
     const starters = commands.flatMap((command) => /^[@+!:]*(\/\S+)/.exec(command)?.[1] ?? []);
@@ -129,7 +129,7 @@ function isExecutable(path: string): boolean {
 }
 
 /** The web server is the one service whose configuration stays on each host. */
-async function webServerError({ services }: Needs, { attachments }: Settings, deadline: Deadline) {
+async function webServerError({ services }: Requirements, { attachments }: Settings, deadline: Deadline) {
   const program = webServerProgram(services);
   if (program === undefined || !isInstalled(program)) return undefined;
   const result = await run(program, ['-t'], { deadline, timeoutMs: limitMs });
@@ -141,7 +141,7 @@ async function webServerError({ services }: Needs, { attachments }: Settings, de
 }
 
 /** None if Apache cannot list its configuration: webServerError reports that, if it is a fault. */
-async function webFaults({ services, web }: Needs, settings: Settings, activeNode: string, deadline: Deadline) {
+async function webFaults({ services, web }: Requirements, settings: Settings, activeNode: string, deadline: Deadline) {
   const program = webServerProgram(services);
   const configuration = web && program && (await apacheConfiguration(program, deadline).catch(() => undefined));
   return web && configuration ? webFindings(web, configuration, settings, activeNode) : [];
@@ -176,7 +176,7 @@ async function missingLocales(locales: readonly string[], deadline: Deadline): P
 }
 
 /** The processes that listen at the ports of the services, each with the unit that it runs in. */
-async function portHolders(needs: Needs, deadline: Deadline) {
+async function portHolders(needs: Requirements, deadline: Deadline) {
   const ports = portsOf(needs.services);
   return (await listeningSockets(deadline)).flatMap(({ pids, ...socket }) => {
     if (pids.length === 0 || !ports.some((port) => isSamePort(port, socket))) return [];

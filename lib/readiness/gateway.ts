@@ -2,7 +2,7 @@ import { type Finding, problem, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { readLocalFile } from '../host/files/local-file';
 import { address, fields, flag, listOf, number } from '../host/files/shape';
-import type { HeldAddress } from '../host/network/addresses';
+import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
 import { masquerades, sourceNatRules } from '../host/network/source-nat';
 import type { Deadline } from '../ocf/deadline';
@@ -14,10 +14,10 @@ export interface Gateway extends Network {
   readonly masquerades: boolean;
 }
 
-export const gatewaysShape = listOf(fields<Gateway>({ ip: address, prefix: number, masquerades: flag }));
+export const validGateways = listOf(fields<Gateway>({ ip: address, prefix: number, masquerades: flag }));
 
 /** Those of the virtual addresses that are a gateway in xCAT's networks table. @throws Failure as readTable. */
-export async function gatewayAddresses(virtual: readonly HeldAddress[], deadline: Deadline): Promise<Network[]> {
+export async function gatewayAddresses(virtual: readonly NicAddress[], deadline: Deadline): Promise<Network[]> {
   const rows = (await readTable('networks', deadline)).filter(isEnabled);
   return virtual
     .filter(({ ip, prefix }) =>
@@ -32,7 +32,7 @@ export async function gatewayAddresses(virtual: readonly HeldAddress[], deadline
 /** On the active node. `own`: its addresses. @throws Failure as sourceNatRules. */
 export async function activeGateways(
   addresses: readonly Network[],
-  own: readonly HeldAddress[],
+  own: readonly NicAddress[],
   deadline: Deadline,
 ): Promise<Gateway[]> {
   const routed = addresses.filter((network) => forwards(network, own));
@@ -43,7 +43,7 @@ export async function activeGateways(
 /** What compute nodes would lose if this passive node became their gateway. @throws Failure as sourceNatRules. */
 export async function gatewayFindings(
   needed: readonly Gateway[],
-  own: readonly HeldAddress[],
+  own: readonly NicAddress[],
   activeNode: string,
   deadline: Deadline,
 ): Promise<Finding[]> {
@@ -67,7 +67,7 @@ export async function gatewayFindings(
 }
 
 /** The setting of the interface that receives a packet decides. */
-function forwards({ ip, prefix }: Network, own: readonly HeldAddress[]): boolean {
+function forwards({ ip, prefix }: Network, own: readonly NicAddress[]): boolean {
   const nic = own.find((one) => sameNetwork(one.ip, ip, prefix))?.nic ?? 'all';
   return readLocalFile(`/proc/sys/net/ipv4/conf/${nic}/forwarding`)?.trim() === '1';
 }

@@ -36,12 +36,12 @@ export type Questions<Known> = { readonly [Name in keyof Known]: () => Promise<K
 export type TestFacts = ComparisonFacts & ReadinessFacts;
 type Rule<Known> = readonly [id: string, evaluate: (facts: Known) => Finding[]];
 
-function rulesWith<Known>(checkNamed: CheckFinder<Known>): Rule<Known & TestFacts>[] {
+function rulesWith<Known>(checkById: CheckFinder<Known>): Rule<Known & TestFacts>[] {
   return [
-    ...[...checks.map(checkNamed), ...takeoverChecks].map((one) =>
+    ...[...checks.map(checkById), ...takeoverChecks].map((one) =>
       ofCheck<Known & TestFacts>(one, ['unknown', 'warning', 'problem']),
     ),
-    ...checksForProblems.map((id) => ofCheck(checkNamed(id), ['problem'])),
+    ...checksForProblems.map((id) => ofCheck(checkById(id), ['problem'])),
     ['drbd-settings', ownPromotion],
     ...Object.entries(readinessRules),
   ];
@@ -60,11 +60,11 @@ function ofCheck<Known>({ id, judge }: Check<Known>, counted: readonly Finding['
 /** Returns the reasons why this node is not ready. A rule that cannot be evaluated also counts as a reason. */
 export async function reasonsNotReady<Known>(
   questions: Questions<Known> & Questions<TestFacts>,
-  checkNamed: CheckFinder<Known>,
+  checkById: CheckFinder<Known>,
 ): Promise<Finding[]> {
   const answers = new Map<PropertyKey, unknown>();
   const reasons = new Map<string, Finding>();
-  for (const [id, rule] of rulesWith(checkNamed)) {
+  for (const [id, rule] of rulesWith(checkById)) {
     for (const finding of await evaluateRule(rule, questions as Questions<Known & TestFacts>, answers))
       reasons.set(finding.evidence, reasons.get(finding.evidence) ?? { ...finding, id });
   }
@@ -75,7 +75,7 @@ export async function reasonsNotReady<Known>(
  * What a comparison that is still `pending` adds to the verdict: at first a remark, and a reason once it is overdue. `since` is the uptime at
  * which it was first found so.
  */
-export function judgeComparison(
+export function pendingComparisonResult(
   pending: readonly string[],
   uptime: number,
   since = uptime,

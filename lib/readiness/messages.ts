@@ -10,11 +10,11 @@ import {
   number,
   oneOf,
   optional,
-  type Shape,
   type TypeOf,
+  type Validator,
   word,
 } from '../host/files/shape';
-import { stopExpectingProbes } from '../host/network/firewall-probe';
+import { stopRecordingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';
 import type { Deadline } from '../ocf/deadline';
@@ -37,7 +37,7 @@ export interface ServicePort extends Port {
 export const portFields = { protocol: oneOf(['tcp', 'udp']), port: number };
 
 /** What is read of a reason whose author is unknown. */
-const reasonShape: Shape<Finding> = fields<Pick<Finding, 'id' | 'severity' | 'evidence'>>({
+const reasonShape: Validator<Finding> = fields<Pick<Finding, 'id' | 'severity' | 'evidence'>>({
   id: optional(word),
   severity: oneOf(severities),
   evidence: anyText,
@@ -122,7 +122,7 @@ function oneLine(text: string): string {
 }
 
 /** The last demand for a test from each node. */
-export async function readDemands(deadline: Deadline): Promise<string[]> {
+export async function readTestRequests(deadline: Deadline): Promise<string[]> {
   return [...(await readAttribute(nodeAttributes.testDemand, deadline)).values()].sort();
 }
 
@@ -161,5 +161,5 @@ export async function withdrawReadiness(deadline: Deadline): Promise<void> {
   await succeeds(setAttribute(nodeAttributes.testRequest, noValue, { deadline }));
   await succeeds(setAttribute(nodeAttributes.testVerdict, noValue, { deadline }));
   await succeeds(deleteAttribute(nodeAttributes.ready));
-  await stopExpectingProbes(deadline);
+  await stopRecordingProbes(deadline);
 }

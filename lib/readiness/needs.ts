@@ -3,17 +3,17 @@ import { hasClusters } from '../database/postgresql/server';
 import { type Accounts, localAccounts } from '../host/accounts';
 import { fields, line, listOf, matching, number, optional, type TypeOf, word } from '../host/files/shape';
 import { sortedUnique } from '../host/lists';
-import { heldAddresses } from '../host/network/addresses';
+import { nicAddresses } from '../host/network/addresses';
 import { isSamePort, type ListeningSocket, listeningSockets, type Port } from '../host/network/sockets';
 import { procLink, procText } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { daemonTimeZone, offsetReader } from '../host/time-zone';
-import { namedInterfaces } from '../inspection/facts/node-differences';
+import { tableInterfaces } from '../inspection/facts/node-differences';
 import { locateServiceNodes, type ServiceNode } from '../inspection/facts/service-nodes';
 import { type Settings, virtualAddressesOf } from '../inspection/facts/settings';
 import { fileOwners, storageFacts } from '../inspection/facts/shared-directory';
 import { hostServicePaths } from '../inspection/facts/unshared-paths';
-import { type Versions, versionsHere } from '../inspection/facts/versions';
+import { localVersions, type Versions } from '../inspection/facts/versions';
 import { databaseContext } from '../local-services';
 import type { Deadline } from '../ocf/deadline';
 import { publishRecord, readRecords } from '../pacemaker/attribute-records';
@@ -21,18 +21,18 @@ import type { Cib } from '../pacemaker/cib';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { catalogue, type ServiceName } from '../services/catalogue';
 import { programOf } from '../services/packages';
-import { running } from '../services/running';
+import { startedState } from '../services/running';
 import { tftpPort } from '../services/xcatd/service';
 import { parseConnection, readCfgloc } from '../xcat/cfgloc';
 import { readTable, type SiteTable } from '../xcat/client';
 import type { DatabaseEngine } from '../xcat/layout';
 import { modulesInUse } from '../xcat/perl-modules';
-import type { NamedInterfaces } from '../xcat/records/origin';
-import { accountsShape, addressShape, interfacesShape, ownersFields, versionsFields } from '../xcat/records/shapes';
-import { cached, recallState, saveState } from './cache';
-import { activeGateways, gatewayAddresses, gatewaysShape } from './gateway';
-import { portFields, readDemands, type ServicePort } from './messages';
-import { type WebNeeds, webNeeds, webShape } from './web-server';
+import type { TableInterfaces } from '../xcat/records/origin';
+import { ownersFields, validAccounts, validAddress, validInterfaces, versionsFields } from '../xcat/records/shapes';
+import { cached, loadCached, saveState } from './cache';
+import { activeGateways, gatewayAddresses, validGateways } from './gateway';
+import { portFields, readTestRequests, type ServicePort } from './messages';
+import { validWebRequirements, type WebRequirements, webRequirements } from './web-server';
 
 const serviceShape = fields({
   name: word,
@@ -54,15 +54,15 @@ const needsShape = fields({
   localService: optional(word),
   versions: fields<Versions>(versionsFields),
   /** The active node's own addresses. */
-  addresses: listOf(addressShape),
+  addresses: listOf(validAddress),
   modules: optional(listOf(matching(/^\w+(::\w+)*$/))),
   locales: optional(listOf(word)),
-  interfaces: optional(interfacesShape),
+  interfaces: optional(validInterfaces),
   /** The owners of shared files, and the active node's names for them. */
-  owners: optional(fields({ ...ownersFields, accounts: accountsShape })),
+  owners: optional(fields({ ...ownersFields, accounts: validAccounts })),
   /** These three are also missing if the active node runs an earlier release. */
-  web: optional(webShape),
-  gateways: optional(gatewaysShape),
+  web: optional(validWebRequirements),
+  gateways: optional(validGateways),
   /** What the configurations of services name outside the shared data. */
   paths: optional(listOf(fields({ unit: word, path: line }))),
   /** For a drill, which may run on a passive node. */
@@ -75,9 +75,9 @@ const needsShape = fields({
  * What the management node needs of a host, as the active node finds it. A passive node can read neither xCAT's tables nor, with DRBD, the
  * shared directory. A part that the active node could not find out is undefined.
  */
-export interface Needs extends TypeOf<typeof needsShape> {}
+export interface Requirements extends TypeOf<typeof needsShape> {}
 
-export async function readNeeds(node: string, deadline: Deadline): Promise<Needs | undefined> {
+export async function readRequirements(node: string, deadline: Deadline): Promise<Requirements | undefined> {
   const needs = (await readRecords(nodeAttributes.testNeeds, needsShape, deadline)).get(node);
   if (needs?.utcOffset !== undefined) await saveState(`utc-offset-${node}`, needs.utcOffset);
   return needs;
@@ -85,32 +85,32 @@ export async function readNeeds(node: string, deadline: Deadline): Promise<Needs
 
 /** What a node published when it was last active. Its attributes are gone once it has been fenced. */
 export function lastUtcOffset(node: string): number | undefined {
-  return recallState(`utc-offset-${node}`);
+  return loadCached(`utc-offset-${node}`);
 }
 
 /**
  * Collects and publishes the needs, on the active node. Pacemaker propagates and logs the attribute only if it has changed. @throws Failure
  * as runOk.
  */
-export async function publishNeeds(settings: Settings, cib: Cib, deadline: Deadline): Promise<Needs> {
+export async function publishRequirements(settings: Settings, cib: Cib, deadline: Deadline): Promise<Requirements> {
   const { database, directory } = settings;
   const accounts = localAccounts();
   const virtual = virtualAddressesOf(settings).map(({ ip }) => ip);
   const ifKnown = <T>(part: Promise<T>) => part.catch(() => undefined);
   // A new demand for a test invalidates the cache.
-  const key = (await readDemands(deadline)).join();
+  const key = (await readTestRequests(deadline)).join();
   const limit = () => deadline.within(20_000);
   const owners = await ifKnown(
     cached('owners', async () => fileOwners(directory, await storageFacts(directory, limit()), limit()), { key }),
   );
   const services = await neededServices(database, accounts, deadline);
-  const held = await heldAddresses(deadline);
+  const held = await nicAddresses(deadline);
   const ofTables = { key, maxSeconds: 600 };
   const locate = (): Promise<ServiceNode[]> => locateServiceNodes(virtual, limit());
   const serviceNodes = database === 'sqlite' ? undefined : await ifKnown(cached('service-node-list', locate, ofTables));
   const heldVirtual = held.filter(({ ip }) => virtual.includes(ip));
   const gateways = await ifKnown(cached('gateways', () => gatewayAddresses(heldVirtual, limit()), ofTables));
-  const needs: Needs = {
+  const needs: Requirements = {
     services,
     localService: serviceNodes?.length === 0 ? database : undefined,
     serviceNodes,
@@ -137,7 +137,7 @@ export async function publishNeeds(settings: Settings, cib: Cib, deadline: Deadl
 }
 
 /** What cannot be tested, because the active node could not find it out. */
-export function unknownNeeds({ modules, locales, interfaces, owners, web, gateways }: Needs): string[] {
+export function unknownRequirements({ modules, locales, interfaces, owners, web, gateways }: Requirements): string[] {
   const parts = {
     'Perl modules': modules,
     locales,
@@ -158,18 +158,18 @@ async function neededOfWebServer(
   services: readonly NeededService[],
   settings: Settings,
   deadline: Deadline,
-): Promise<WebNeeds> {
+): Promise<WebRequirements> {
   const program = webServerProgram(services);
   const port = services.find(({ name }) => name === 'http')?.sockets[0]?.port;
   if (program === undefined || port === undefined) return { port: 80, addresses: [], urls: [] };
-  return webNeeds(program, port, settings, deadline);
+  return webRequirements(program, port, settings, deadline);
 }
 
 /** A node attribute is small. */
 const mostPaths = 20;
 
-function neededPaths({ directory, attachments }: Settings, cib: Cib): Needs['paths'] {
-  const site = running.all()[0]?.site;
+function neededPaths({ directory, attachments }: Settings, cib: Cib): Requirements['paths'] {
+  const site = startedState.all()[0]?.site;
   const shared = { directory, paths: attachments.map(({ path }) => path), isAttached: true, cib };
   return site ? hostServicePaths(site, shared).slice(0, mostPaths) : [];
 }
@@ -185,12 +185,12 @@ export function portsOf(
 }
 
 /** The ports that the firewall has to let in. */
-export function publicPorts(needs: Needs): ServicePort[] {
+export function publicPorts(needs: Requirements): ServicePort[] {
   return portsOf(needs.services).filter(({ service }) => service !== needs.localService);
 }
 
 /** The ports at which the readiness test probes the firewall. */
-export function probedPorts(needs: Needs): ServicePort[] {
+export function probedPorts(needs: Requirements): ServicePort[] {
   const others = (needs.web?.otherPorts ?? []).map(
     ({ port }): ServicePort => ({ protocol: 'tcp', port, service: 'http' }),
   );
@@ -203,7 +203,7 @@ export async function comparedVersions(
   expected: string | undefined,
   deadline: Deadline,
 ): Promise<Versions> {
-  const versions = await versionsHere('sqlite', deadline, undefined);
+  const versions = await localVersions('sqlite', deadline, undefined);
   if (database === 'postgresql' && hasClusters()) return versions;
   const databaseVersion = await databaseFor(database).version(databaseContext(deadline), expected);
   return { ...versions, ...(databaseVersion && { databaseVersion }) };
@@ -215,7 +215,7 @@ async function neededServices(
   deadline: Deadline,
 ): Promise<NeededService[]> {
   const listening = await listeningSockets(deadline);
-  const started = running.all().flatMap(({ services, idle = [], site }) =>
+  const started = startedState.all().flatMap(({ services, idle = [], site }) =>
     // xCAT starts an idle console server when the first console is defined.
     [...services.map(({ name }) => name), ...idle].map((name) => ({
       name,
@@ -288,8 +288,8 @@ async function databaseLocales(deadline: Deadline): Promise<string[]> {
   return sortedUnique(stdout.split('\n').filter(Boolean));
 }
 
-async function interfacesInTables(deadline: Deadline): Promise<NamedInterfaces> {
-  return namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
+async function interfacesInTables(deadline: Deadline): Promise<TableInterfaces> {
+  return tableInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
 }
 
 /** The first account name for each of these UIDs or GIDs. */

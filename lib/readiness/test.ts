@@ -1,23 +1,23 @@
 import { randomUUID } from 'node:crypto';
-import { clusterSituation } from '../cluster/state/situation';
+import { readClusterStatus } from '../cluster/state/situation';
 import { type Finding, findingText, listText } from '../findings/finding';
 import { uptimeSeconds } from '../host/clock';
-import { blockedPorts, expectProbes, stopExpectingProbes } from '../host/network/firewall-probe';
+import { blockedPorts, startRecordingProbes, stopRecordingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
-import { ownAddressBeside } from '../host/network/virtual-address';
+import { hostIpInSubnet } from '../host/network/virtual-address';
 import { isInstalled } from '../host/programs/run';
 import { bootId } from '../host/run-state';
 import { fact, valueIfKnown } from '../inspection/fact';
 import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
 import { messageOf, succeeds } from '../ocf/failure';
 import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
-import { attachedSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached';
 import { pendingComparison } from './comparison/checks';
 import { publishedComparison } from './comparison/facts';
-import { type ExchangeResult, readinessQuestions } from './facts';
-import { type CheckFinder, judgeComparison, type Questions, reasonsNotReady, type TestFacts } from './judge';
+import { type ExchangeResult, readinessFactQueries } from './facts';
+import { type CheckFinder, pendingComparisonResult, type Questions, reasonsNotReady, type TestFacts } from './judge';
 import { isIncomplete, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
-import { probedPorts, readNeeds, unknownNeeds } from './needs';
+import { probedPorts, readRequirements, unknownRequirements } from './needs';
 import { portsClosedOnBoth } from './web-server';
 
 /** How long to wait for an answer: one period of the active node's timer, plus time for its work. */
@@ -26,10 +26,10 @@ const moveMs = 15_000;
 
 /** What the test uses of `xcatha-setup check`, which is in a higher layer. */
 interface Checks<Known> {
-  checkQuestions(
+  allFactQueries(
     deadline: Deadline,
-  ): Questions<Known> & Questions<Omit<TestFacts, keyof ReturnType<typeof readinessQuestions>>>;
-  readonly checkNamed: CheckFinder<Known>;
+  ): Questions<Known> & Questions<Omit<TestFacts, keyof ReturnType<typeof readinessFactQueries>>>;
+  readonly checkById: CheckFinder<Known>;
 }
 
 /**
@@ -37,7 +37,7 @@ interface Checks<Known> {
  * because the findings would describe a transient state. @throws Failure as runOk.
  */
 export async function testReadiness<Known>(
-  { checkQuestions, checkNamed }: Checks<Known>,
+  { allFactQueries, checkById }: Checks<Known>,
   last: Verdict | undefined,
   demands: readonly string[],
   say: (line: string) => void,
@@ -45,26 +45,26 @@ export async function testReadiness<Known>(
 ): Promise<void> {
   if (!last) await awaitActiveNode(deadline);
   const uptime = uptimeSeconds();
-  const site = checkQuestions(deadline);
+  const site = allFactQueries(deadline);
   const cluster = valueIfKnown(await site.cluster());
   const settings = await site.settings();
   const activeNode = cluster?.situation.activeNode;
   if (!cluster || !settings || activeNode === undefined || activeNode === cluster.node) return;
-  const own = ownAddressBeside({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
+  const own = hostIpInSubnet({ ...settings, nic: undefined }, valueIfKnown(await site.addresses()) ?? [])?.ip;
   const parties = { activeNode, canAnswer: await hasTest(activeNode, deadline), own, virtual: settings.ip };
   const { remarks, activeAt, closedPorts, ...found } = await exchange(parties, last, deadline);
   const unansweredSince = parties.canAnswer && activeAt === undefined ? (last?.unansweredSince ?? uptime) : undefined;
   const exchanged = { ...found, unansweredSeconds: uptime - (unansweredSince ?? uptime) };
-  if (attachedSet() || (await site.atWork()) !== undefined) return;
+  if (usedDataSet() || (await site.atWork()) !== undefined) return;
   const at = Math.round(Date.now() / 1000);
   const comparison = fact(() => publishedComparison(cluster, deadline));
-  const questions = { ...site, ...readinessQuestions(exchanged, cluster, settings, deadline), comparison };
-  const faults = await reasonsNotReady(questions, checkNamed);
+  const questions = { ...site, ...readinessFactQueries(exchanged, cluster, settings, deadline), comparison };
+  const faults = await reasonsNotReady(questions, checkById);
   const compared = valueIfKnown(await comparison());
-  if ((await clusterSituation({ deadline })).activeNode !== activeNode) return;
+  if ((await readClusterStatus({ deadline })).activeNode !== activeNode) return;
   const { blocked } = exchanged;
   const pending = compared ? pendingComparison(compared, cluster.node, activeNode) : [];
-  const progress = judgeComparison(pending, uptime, last?.uncomparedSince);
+  const progress = pendingComparisonResult(pending, uptime, last?.uncomparedSince);
   const reasons = [...faults, ...progress.reasons];
   const verdict = {
     boot: bootId(),
@@ -98,7 +98,7 @@ function summary(reasons: readonly Finding[]): string {
 /** Waits for a move that is under way, so that the node that the group has left is tested as soon as it ends. */
 async function awaitActiveNode(deadline: Deadline): Promise<void> {
   const hasSettled = () =>
-    clusterSituation({ deadline }).then(
+    readClusterStatus({ deadline }).then(
       ({ activeNode }) => activeNode !== undefined,
       () => true,
     );
@@ -108,7 +108,7 @@ async function awaitActiveNode(deadline: Deadline): Promise<void> {
 /** Whether the node runs a release that has the readiness test. */
 async function hasTest(node: string, deadline: Deadline): Promise<boolean> {
   const supported = await attributeOf(node, nodeAttributes.testSupported, deadline);
-  return (supported ?? (await readNeeds(node, deadline))) !== undefined;
+  return (supported ?? (await readRequirements(node, deadline))) !== undefined;
 }
 
 interface Parties {
@@ -131,12 +131,12 @@ async function exchange(
   const id = randomUUID().slice(0, 8);
   try {
     let obstacle = address
-      ? await expectProbes({ own: address, virtual }, deadline).then(() => undefined, messageOf)
+      ? await startRecordingProbes({ own: address, virtual }, deadline).then(() => undefined, messageOf)
       : `no ${hasNft ? 'IPv4 address' : 'nft'}`;
     const asked = Date.now() / 1000;
     await publishRequest({ id, address: obstacle ? undefined : address }, deadline);
     const activeAt = canAnswer ? await awaitAnswer(activeNode, id, deadline) : undefined;
-    const needs = await readNeeds(activeNode, deadline);
+    const needs = await readRequirements(activeNode, deadline);
     // Keep the last result, because an incomplete test must not clear a fault. Drop it if the firewall cannot be tested at all.
     let blocked = address ? (last?.blocked ?? []) : [];
     if (activeAt === undefined || !needs) {
@@ -158,7 +158,7 @@ async function exchange(
       obstacle = messageOf(error);
     }
     const closedPorts = await portsClosedOnBoth(needs.web, blocked, virtual);
-    const unknown = unknownNeeds(needs);
+    const unknown = unknownRequirements(needs);
     return {
       activeNode,
       needs,
@@ -172,7 +172,7 @@ async function exchange(
       ],
     };
   } finally {
-    await stopExpectingProbes(deadline);
+    await stopRecordingProbes(deadline);
   }
 }
 
@@ -186,6 +186,6 @@ export function minimumClockOffset(from: number, to: number, other: number): num
 
 /** Waits for the active node's answer, and returns the time on its clock. Returns undefined if it does not answer. */
 async function awaitAnswer(activeNode: string, id: string, deadline: Deadline): Promise<number | undefined> {
-  const isOver = (activeAt: number | undefined) => activeAt !== undefined || attachedSet() !== undefined;
+  const isOver = (activeAt: number | undefined) => activeAt !== undefined || usedDataSet() !== undefined;
   return pollUntil(() => readAnswer(activeNode, id, deadline), isOver, deadline.within(answerMs), 3000);
 }

@@ -2,7 +2,7 @@ import { operations } from '../cluster/state/history';
 import { ageText, type Finding, warning } from '../findings/finding';
 import { type Remedy, remedy } from '../findings/remedy';
 import { type Cluster, passiveNodes } from '../inspection/facts/cluster';
-import type { Forecast } from '../inspection/facts/forecast';
+import type { Simulation } from '../inspection/facts/forecast';
 import { clockToleranceSeconds } from '../inspection/rules/agreement';
 import { nodeFinding, takeoverObstacles } from '../inspection/rules/takeover-obstacles';
 import { compareTimer } from './comparison/refresh';
@@ -25,7 +25,7 @@ export interface Readiness {
 }
 
 /** What the nodes have published. */
-export interface Published {
+export interface Verdicts {
   readonly verdicts: ReadonlyMap<string, Verdict>;
   /** The nodes that have a release with the test. */
   readonly testing: readonly string[];
@@ -34,7 +34,7 @@ export interface Published {
 }
 
 /** One entry for each node that is meant to take over; none unless the group runs. `now`: seconds since 1970. */
-export function readinessOf(cluster: Cluster, forecast: Forecast, published: Published, now: number): Readiness[] {
+export function readinessOf(cluster: Cluster, forecast: Simulation, published: Verdicts, now: number): Readiness[] {
   const { nodes, activeNode } = cluster.situation;
   const unfenced = nodes.flatMap((one) => (one.name === activeNode && one.unclean && nodeFinding(one.name, one)) || []);
   return passiveNodes(cluster).map((node) => {
@@ -64,7 +64,7 @@ export function withoutFailedDrill(readiness: Readiness): Readiness {
   return { ...readiness, reasons, state: readiness.ageSeconds === undefined ? 'untested' : 'ready' };
 }
 
-function readinessByVerdict(cluster: Cluster, node: string, published: Published, now: number): Readiness {
+function readinessByVerdict(cluster: Cluster, node: string, published: Verdicts, now: number): Readiness {
   const { verdicts, testing, isTimerActive } = published;
   const verdict = verdicts.get(node);
   const isOwn = node === cluster.node;

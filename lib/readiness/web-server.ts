@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Finding, listText, problem, sampleText } from '../findings/finding';
-import { namesIn } from '../host/files/local-file';
+import { listDir } from '../host/files/local-file';
 import { isBelow, linkTarget } from '../host/files/paths';
 import { anyText, fields, line, listOf, matching, number, optional, type TypeOf } from '../host/files/shape';
 import { readHosts } from '../host/names/hosts-file';
@@ -26,7 +26,7 @@ const webPortFields = {
   addresses: listOf(line),
 };
 
-export const webShape = fields({
+export const validWebRequirements = fields({
   ...webPortFields,
   /** Its ports besides site.httpport, such as 443 for xCAT's REST API. Earlier releases do not report them. */
   otherPorts: optional(listOf(fields(webPortFields))),
@@ -35,24 +35,24 @@ export const webShape = fields({
 });
 
 /** What the active node's web server provides. */
-export interface WebNeeds extends TypeOf<typeof webShape> {}
+export interface WebRequirements extends TypeOf<typeof validWebRequirements> {}
 
 const mostUrls = 200;
 const mostLinks = 40;
 const connectMs = 3000;
 
 /** On the active node. `program` is Apache's control program. @throws Failure as readTable and apacheConfiguration. */
-export async function webNeeds(
+export async function webRequirements(
   program: string,
   port: number,
   settings: Settings,
   deadline: Deadline,
-): Promise<WebNeeds> {
+): Promise<WebRequirements> {
   const configuration = await apacheConfiguration(program, deadline);
   const server = new WebServer(configuration, port, settings);
   const paths = [...(await givenPaths(port, settings, deadline)), ...server.pathsToSharedData()];
   // One path stands for all that are served from the shared path of the same name, such as the images below /install.
-  const byMapping = new Map<string | undefined, WebNeeds['urls'][number]>();
+  const byMapping = new Map<string | undefined, WebRequirements['urls'][number]>();
   for (const path of paths) {
     const place = server.placeOf(path);
     const key = place === resolve(path) && server.isShared(place) ? path.split('/')[1] : path;
@@ -74,7 +74,7 @@ export async function webNeeds(
  * only because mod_ssl is installed, and their sites need not open it.
  */
 export async function portsClosedOnBoth(
-  web: WebNeeds | undefined,
+  web: WebRequirements | undefined,
   blockedHere: readonly Port[],
   ip: string,
 ): Promise<number[]> {
@@ -85,7 +85,7 @@ export async function portsClosedOnBoth(
 
 /** What the web server of this passive node would not provide. */
 export function webFindings(
-  needs: WebNeeds,
+  needs: WebRequirements,
   configuration: ApacheConfiguration,
   settings: Settings,
   activeNode: string,
@@ -183,7 +183,7 @@ class WebServer {
       target && prefix.startsWith('/') ? [prefix] : [],
     );
     const root = this.documentRoot();
-    const names = this.isShared(this.followLinks(root)) ? [] : (attempt(() => namesIn(root)) ?? []);
+    const names = this.isShared(this.followLinks(root)) ? [] : (attempt(() => listDir(root)) ?? []);
     const paths = [...aliases, ...names.map((name) => `/${name}`)].filter((path) => !/\p{Cc}/u.test(path));
     return paths.filter((path) => this.isShared(this.placeOf(path) ?? ''));
   }

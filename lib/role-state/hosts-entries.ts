@@ -1,10 +1,10 @@
 import { rmSync, statSync } from 'node:fs';
-import { discardUnfinished, readRecord, resolveLinks, writeRecord } from '../host/files/atomic-file';
-import { withFields } from '../host/files/json';
-import { requireSize } from '../host/files/local-file';
+import { readRecord, removeTemporaryFile, resolveLinks, writeRecord } from '../host/files/atomic-file';
+import { ifValid } from '../host/files/json';
+import { checkSizeLimit } from '../host/files/local-file';
 import { hostsFile, namesInLine, parseHostsLine } from '../host/names/hosts-file';
-import { among, withLinesAppended, withLinesPutBack, withoutLines } from '../host/names/line-edits';
-import { editNameFile, isMarker, readNameFile, withBlockFirst, withoutBlock } from '../host/names/text-block';
+import { lineMatcher, reinsertLines, withLinesAppended, withoutLines } from '../host/names/line-edits';
+import { editLatin1File, isMarker, readLatin1File, withBlockFirst, withoutBlock } from '../host/names/text-block';
 import { writersOf } from '../host/programs/writers';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
@@ -38,17 +38,17 @@ interface HostsRecord {
 }
 
 /** The text of /etc/hosts. */
-export function wholeHostsText(): string {
-  requireSize(hostsFile, statSync(hostsFile, { throwIfNoEntry: false })?.size ?? 0, sizeLimitMiB);
-  return readNameFile(hostsFile) ?? '';
+export function readHostsFile(): string {
+  checkSizeLimit(hostsFile, statSync(hostsFile, { throwIfNoEntry: false })?.size ?? 0, sizeLimitMiB);
+  return readLatin1File(hostsFile) ?? '';
 }
 
 /** Returns the text of /etc/hosts once no program is writing it, because makehosts empties the file first. */
-export async function finishedHostsText(deadline: Deadline): Promise<string> {
+export async function readHostsWhenIdle(deadline: Deadline): Promise<string> {
   let text = '';
   const isFinished = () => {
-    text = wholeHostsText();
-    return writersOf([resolveLinks(hostsFile)]).length === 0 && text === wholeHostsText();
+    text = readHostsFile();
+    return writersOf([resolveLinks(hostsFile)]).length === 0 && text === readHostsFile();
   };
   await waitUntil(isFinished, deadline.within(writingMs));
   return text;
@@ -56,11 +56,11 @@ export async function finishedHostsText(deadline: Deadline): Promise<string> {
 
 /** Returns the text of /etc/hosts without the restored lines. */
 export function hostsText(record = recordedHosts()): string {
-  return withoutRestored(wholeHostsText(), record) ?? '';
+  return withoutRestored(readHostsFile(), record) ?? '';
 }
 
 function withoutRestored(text: string | undefined, { restored }: Partial<HostsRecord> = {}): string | undefined {
-  const isRestored = restored && among(restored);
+  const isRestored = restored && lineMatcher(restored);
   return withoutBlock(text, blockOwner, isRestored && ((line) => !isRestored(line)));
 }
 
@@ -68,29 +68,29 @@ function withoutRestored(text: string | undefined, { restored }: Partial<HostsRe
  * Removes the `hidden` lines from /etc/hosts until the stop, and replaces any lines restored earlier by the `restored` ones. A record left
  * by a crash is extended, so its original lines are kept.
  */
-export async function setRoleLines({
+export async function installSavedLines({
   hidden = [],
   restored = [],
 }: Pick<HostsRecord, 'hidden' | 'restored'>): Promise<void> {
   const earlier = recordedHosts();
   const now = hostsText(earlier);
   const size = restored.reduce((bytes, line) => bytes + line.length + 1, withoutLines(now, hidden).length);
-  requireSize(`${hostsFile} with the saved entries`, size, sizeLimitMiB);
+  checkSizeLimit(`${hostsFile} with the saved entries`, size, sizeLimitMiB);
   const record = earlier ? afterMakehosts(earlier) : { lines: now.split('\n'), nodes: [], hidden: [] };
   await writeRecord(hostsRecord, {
     ...record,
     hidden: record.hidden && union(record.hidden, hidden),
     restored: union(earlier?.restored ?? [], restored),
   });
-  await editNameFile(hostsFile, (text) => {
+  await editLatin1File(hostsFile, (text) => {
     const own = withoutRestored(text, earlier);
     const rest = own && withoutLines(own, hidden);
     return restored.length > 0 ? withBlockFirst(rest, blockOwner, restored) : rest;
   });
 }
 
-/** Runs makehosts after `setRoleLines`, and records which lines it writes and replaces, for the stop. Also throws what `makehosts` throws. */
-export async function makeNodeLines(nodes: readonly string[], makehosts: () => Promise<void>): Promise<void> {
+/** Runs makehosts after `installSavedLines`, and records which lines it writes and replaces, for the stop. Also throws what `makehosts` throws. */
+export async function runMakehostsRecorded(nodes: readonly string[], makehosts: () => Promise<void>): Promise<void> {
   const making = hostsText().split('\n');
   const earlier = recordedHosts() ?? { lines: making, nodes: [] };
   const record = { ...earlier, nodes: union(earlier.nodes, nodes), making };
@@ -103,7 +103,7 @@ export async function makeNodeLines(nodes: readonly string[], makehosts: () => P
 function afterMakehosts({ making, ...record }: HostsRecord): HostsRecord {
   if (!making) return record;
   const now = hostsText(record).split('\n');
-  const [wasThere, isThere] = [among(making), among(now)];
+  const [wasThere, isThere] = [lineMatcher(making), lineMatcher(now)];
   const written = now.filter((line) => !wasThere(line) && addressOf(line) !== '');
   const replaced = making.filter((line) => !isThere(line));
   const made = union(record.made ?? [], written);
@@ -125,7 +125,7 @@ export function recordedNodes(): readonly string[] {
 export function hasNewLines(): boolean {
   const record = recordedHosts();
   if (!record) return false;
-  const isExplained = among(record.lines.concat(afterMakehosts(record).made ?? []));
+  const isExplained = lineMatcher(record.lines.concat(afterMakehosts(record).made ?? []));
   const lines = hostsText(record)
     .split('\n')
     .filter((line) => !isExplained(line) && !looksGenerated(line));
@@ -135,20 +135,20 @@ export function hasNewLines(): boolean {
 
 /** Removes and appends lines, without a record. */
 export function editHostsPermanently(removed: readonly string[], added: readonly string[]): Promise<void> {
-  return editNameFile(hostsFile, (text = '') => withLinesAppended(withoutLines(text, removed), added));
+  return editLatin1File(hostsFile, (text = '') => withLinesAppended(withoutLines(text, removed), added));
 }
 
 /**
  * Removes the management node's lines: the restored ones, and those of xCAT's nodes. `saved` are the lines that the next node is known to
  * get; it is undefined after a crash. A line that is not among them is removed only if makehosts can write it again.
  */
-export async function dropRoleLines(saved?: readonly string[]): Promise<void> {
-  discardUnfinished(hostsRecord);
+export async function removeSavedLines(saved?: readonly string[]): Promise<void> {
+  removeTemporaryFile(hostsRecord);
   const recorded = recordedHosts();
-  if (recorded === undefined) return editNameFile(hostsFile, withoutRestored);
+  if (recorded === undefined) return editLatin1File(hostsFile, withoutRestored);
   const record = afterMakehosts(recorded);
   const text = repairedText(recorded) ?? hostsText(recorded);
-  await editNameFile(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
+  await editLatin1File(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
   rmSync(hostsRecord, { force: true });
 }
 
@@ -157,25 +157,25 @@ export async function dropRoleLines(saved?: readonly string[]): Promise<void> {
  * the start plus the surviving new lines. Returns undefined if the file is intact.
  */
 function repairedText({ lines, restored = [], made = [] }: HostsRecord): string | undefined {
-  const text = wholeHostsText();
+  const text = readHostsFile();
   const left = text.split('\n');
   const end = left.pop() ?? '';
   const known = lines.concat(restored, made);
   const isCut =
     end === '' ? text === '' : end.endsWith('\0') || known.some((line) => line !== end && line.startsWith(end));
   if (!isCut) return undefined;
-  const isKnown = among(known);
+  const isKnown = lineMatcher(known);
   const survivors = left.filter((line) => !isKnown(line) && !isMarker(line));
   return withLinesAppended(lines.join('\n'), survivors);
 }
 
 function safeToRemove(saved: readonly string[] | undefined, nodes: readonly string[]): (line: string) => boolean {
-  const [isSaved, namesNode] = [among(saved ?? []), nodeLineMatcher(nodes)];
+  const [isSaved, namesNode] = [lineMatcher(saved ?? []), nodeLineMatcher(nodes)];
   return (line) => isSaved(line) || (mayBeGenerated(line) && (saved === undefined || namesNode(line)));
 }
 
 function recordedHosts(): HostsRecord | undefined {
-  const whole = (value: unknown) => withFields<HostsRecord>(value, { lines: 'list', nodes: 'list' });
+  const whole = (value: unknown) => ifValid<HostsRecord>(value, { lines: 'list', nodes: 'list' });
   return readRecord(hostsRecord, whole, `take the lines of xCAT's nodes out of ${hostsFile} by hand, then delete it`);
 }
 
@@ -188,14 +188,14 @@ export function withoutNodeLines(
   { lines: before, nodes, made = [], hidden }: HostsRecord,
   isSafe = (_line: string) => true,
 ): string {
-  const [namesNode, isOriginal, isMade] = [nodeLineMatcher(nodes), among(before), among(made)];
+  const [namesNode, isOriginal, isMade] = [nodeLineMatcher(nodes), lineMatcher(before), lineMatcher(made)];
   const isNodeLine = (line: string) => isMade(line) || ((looksGenerated(line) || namesNode(line)) && isSafe(line));
   const going = text.split('\n').filter((line) => !isOriginal(line) && isNodeLine(line));
-  const isHidden = hidden ? among(hidden) : (line: string) => looksGenerated(line) || namesNode(line);
+  const isHidden = hidden ? lineMatcher(hidden) : (line: string) => looksGenerated(line) || namesNode(line);
   const taken = new Set(going.flatMap((line) => [addressOf(line), ...namesInLine(line)]));
   const wasReplaced = (line: string) =>
     isHidden(line) || [addressOf(line), ...namesInLine(line)].some((word) => taken.has(word));
-  return withLinesPutBack(withoutLines(text, going), before, wasReplaced);
+  return reinsertLines(withoutLines(text, going), before, wasReplaced);
 }
 
 function addressOf(line: string): string {

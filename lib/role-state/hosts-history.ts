@@ -1,19 +1,19 @@
 import { hostname } from 'node:os';
-import { withFields } from '../host/files/json';
+import { ifValid } from '../host/files/json';
 import { sortedUnique } from '../host/lists';
 import { familyOfEntry, type HostsLine, parseHostsLine } from '../host/names/hosts-file';
 import { staticHostname } from '../host/names/static-hostname';
 import { ownAddresses } from '../host/network/own-addresses';
 import { definedNodes, type SiteTable } from '../xcat/client';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
-import type { RoleState } from './role-state';
+import type { SavedState } from './role-state';
 
 /*
  * A host's own /etc/hosts may have lines of nodes from before the set-up. Once a node is removed, xCAT no longer knows that such a line
- * was its own. So the role state keeps every line of a node that was ever saved: one that the saved list lacks now has been removed.
+ * was its own. So the saved state keeps every line of a node that was ever saved: one that the saved list lacks now has been removed.
  */
 
-export const historyName = 'hosts-history';
+export const historyFileName = 'hosts-history';
 /** The oldest lines beyond this number are forgotten. */
 const mostLines = 1_000_000;
 
@@ -41,9 +41,9 @@ export async function extendHistory(
   { before, after, outdated }: Change,
   nodes: readonly string[],
   own: OwnNames,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<void> {
-  const history = await readHistory(roleState);
+  const history = await readHistory(savedState);
   const lines = new Set(history.lines);
   const namesNode = nodeLineMatcher(nodes);
   // An older release saves the list without a history.
@@ -52,7 +52,7 @@ export async function extendHistory(
   // A start removes no node: it leaves a line out only because this host has its own entry for the name.
   if (outdated) for (const line of filterByPairs(before, lostPairs(before, after))) lines.delete(line);
   const isChecked = outdated !== undefined || history.hosts[thisHost()]?.isChecked === true;
-  await roleState.write(historyName, {
+  await savedState.write(historyFileName, {
     lines: [...lines].slice(-mostLines),
     hosts: { ...history.hosts, [thisHost()]: { ...own, isChecked } },
   });
@@ -65,16 +65,16 @@ export async function extendHistory(
 export async function outdatedLines(
   lines: readonly string[],
   saved: readonly string[],
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<string[]> {
   const current = new Set(saved);
   const unsaved = lines.filter((line) => !current.has(line));
   if (unsaved.length === 0) return [];
-  const history = await readHistory(roleState);
+  const history = await readHistory(savedState);
   const hosts = Object.values(history.hosts);
   const candidates = unsaved.filter((line) => {
     const entry = parseHostsLine(line);
-    return entry !== undefined && !hosts.some((host) => staysOnHost(entry, host));
+    return entry !== undefined && !hosts.some((host) => isHostSpecificEntry(entry, host));
   });
   const former = new Set(history.lines);
   // A host's first start may find generated lines that predate the history. Later ones were added by hand, because makehosts needs xcatd.
@@ -83,7 +83,7 @@ export async function outdatedLines(
   const others = candidates.filter((line) => !outdated.has(line));
   if (others.length === 0) return [...outdated];
   const removed = filterByPairs(others, lostPairs(history.lines, saved));
-  return [...new Set([...outdated, ...removed, ...(await linesOfMovedNodes(others, saved, roleState))])];
+  return [...new Set([...outdated, ...removed, ...(await linesOfMovedNodes(others, saved, savedState))])];
 }
 
 /**
@@ -93,7 +93,7 @@ export async function outdatedLines(
 async function linesOfMovedNodes(
   lines: readonly string[],
   saved: readonly string[],
-  { deadline }: RoleState,
+  { deadline }: SavedState,
 ): Promise<string[]> {
   const savedPairs = saved.flatMap(pairsIn);
   const names = new Set(savedPairs.map(({ family, name }) => `${family} ${name}`));
@@ -125,8 +125,8 @@ function filterByPairs(lines: readonly string[], keys: ReadonlySet<string>): str
   return keys.size === 0 ? [] : lines.filter((line) => pairsIn(line).some(({ key }) => keys.has(key)));
 }
 
-async function readHistory(roleState: RoleState): Promise<History> {
-  const history = withFields<History>(await roleState.read(historyName), { lines: 'list', hosts: 'object' });
+async function readHistory(savedState: SavedState): Promise<History> {
+  const history = ifValid<History>(await savedState.read(historyFileName), { lines: 'list', hosts: 'object' });
   return history ?? { lines: [], hosts: {} };
 }
 
@@ -159,7 +159,7 @@ const fromMac = /^fe80::[\da-f]+:[\da-f]*ff:fe[\da-f]{2}:[\da-f]+$/i;
 const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i;
 
 /** Whether an entry stays behind when the management node moves: it is about this host, is common to all hosts, or has an invalid name. */
-export function staysOnHost({ address, names }: HostsLine, own: OwnNames): boolean {
+export function isHostSpecificEntry({ address, names }: HostsLine, own: OwnNames): boolean {
   if ((everyHosts.test(address) && !fromMac.test(address)) || own.addresses.includes(address)) return true;
   return names.some((name) => !hostName.test(name) || own.names.includes(name.toLowerCase()));
 }

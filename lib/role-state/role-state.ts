@@ -1,18 +1,18 @@
 import { join } from 'node:path';
 import { jsonValue } from '../host/files/json';
-import { requireSize } from '../host/files/local-file';
-import { type SharedStorage, sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { checkSizeLimit } from '../host/files/local-file';
+import { type SharedStorage, sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
-import { claimantFor, owns } from '../shared-data/owner';
-import { attachedSet } from '../xcat/attached';
+import { actionOwnerId, owns } from '../shared-data/owner';
+import { usedDataSet } from '../xcat/attached';
 import { recordsDirectory } from '../xcat/layout';
 
 /**
  * State of the management node outside xCAT's own data, such as /etc/hosts entries, root's ssh keys and the console server in use. It is
  * stored in small files that only root can read, in DIRECTORY/.xcatha/luggage on the shared directory.
  */
-export interface RoleState {
+export interface SavedState {
   /** The shared directory. */
   readonly directory: string;
   /** The deadline for all operations on it. */
@@ -28,27 +28,27 @@ export interface RoleState {
 }
 
 /**
- * Opens the role state if this node may change it: the shared data is attached, responds, and is owned by this node. Returns undefined on a
+ * Opens the saved state if this node may change it: the shared data is attached, responds, and is owned by this node. Returns undefined on a
  * node that runs on its local data.
  * @throws Failure `storage-*`.
  */
-export async function openRoleState(node: string | undefined, deadline: Deadline): Promise<RoleState | undefined> {
-  const directory = attachedSet()?.directory;
-  if (directory === undefined || !(await owns(directory, claimantFor(node), deadline))) return undefined;
-  return roleStateIn(directory, deadline);
+export async function openSavedState(node: string | undefined, deadline: Deadline): Promise<SavedState | undefined> {
+  const directory = usedDataSet()?.directory;
+  if (directory === undefined || !(await owns(directory, actionOwnerId(node), deadline))) return undefined;
+  return savedStateIn(directory, deadline);
 }
 
 /** The name `luggage` is part of the stored format, and must not change. */
-export function roleStateDirectory(directory: string): string {
+export function savedStateDirectory(directory: string): string {
   return join(recordsDirectory(directory), 'luggage');
 }
 
 /** A large value gets more time, or storage that is merely slow would count as hung. */
 const slowestBytesPerMs = 1000;
 
-/** The role state on a shared directory that the caller owns. */
-export function roleStateIn(directory: string, deadline: Deadline): RoleState {
-  const pathOf = (name: string) => join(roleStateDirectory(directory), `${name}.json`);
+/** The saved state on a shared directory that the caller owns. */
+export function savedStateIn(directory: string, deadline: Deadline): SavedState {
+  const pathOf = (name: string) => join(savedStateDirectory(directory), `${name}.json`);
   const storage = sharedStorage(directory, deadline);
   return {
     directory,
@@ -60,8 +60,8 @@ export function roleStateIn(directory: string, deadline: Deadline): RoleState {
       if (text === (await storage.read(pathOf(name)))) return;
       const bytes = Buffer.byteLength(text);
       // Never replace the stored value by one that is too large to read back.
-      requireSize(pathOf(name), bytes);
-      const limitMs = storageLimitMs + Math.floor(bytes / slowestBytesPerMs);
+      checkSizeLimit(pathOf(name), bytes);
+      const limitMs = storageTimeoutMs + Math.floor(bytes / slowestBytesPerMs);
       await sharedStorage(directory, deadline, limitMs).write(pathOf(name), text);
     },
     remove: (name) => storage.remove(pathOf(name)),
@@ -69,7 +69,7 @@ export function roleStateIn(directory: string, deadline: Deadline): RoleState {
 }
 
 /**
- * Waits for `work`, which restores a part of the role state, and returns whether it succeeded. A local error is added to `warnings`: the
+ * Waits for `work`, which restores a part of the saved state, and returns whether it succeeded. A local error is added to `warnings`: the
  * management node runs without that part, and reports it. @throws any Failure of `work`.
  */
 export async function restoreOrWarn(what: string, work: Promise<void>, warnings: string[]): Promise<boolean> {

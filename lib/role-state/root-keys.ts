@@ -5,13 +5,13 @@ import {
   makeOverridesPermanent,
   overrideFiles,
   overridesRecordPath,
-  restoreOwnFiles,
+  restoreOriginals,
 } from '../host/files/file-override';
 import { readLocalFile } from '../host/files/local-file';
 import { sharedStorage } from '../host/storage/storage';
 import type { Log } from '../ocf/log';
-import { attachedSet, currentAttachments } from '../xcat/attached';
-import type { RoleState } from './role-state';
+import { currentAttachments, usedDataSet } from '../xcat/attached';
+import type { SavedState } from './role-state';
 import { readSavedSite } from './saved-site';
 
 const directory = '/root/.ssh';
@@ -24,7 +24,7 @@ const pendingName = 'root-keys-coming';
 export const rootKeyRecords = [savedName, pendingName];
 const overrideName = 'ssh-before';
 /** Records which of this node's own keys are set aside while the management node's keys replace them. */
-export const keysRecord = overridesRecordPath(overrideName);
+export const originalKeysRecord = overridesRecordPath(overrideName);
 
 /** Has ssh offer this node's own keys too while they are set aside, because the other host and the site's servers may accept only those. */
 const clientConfiguration = '/etc/ssh/ssh_config.d/xcatha.conf';
@@ -51,10 +51,10 @@ type KeyPairs = Readonly<Partial<Record<KeyName, KeyPair>>>;
  * compute nodes already accept is left alone.
  * @throws Failure `storage-*`; system errors.
  */
-export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<void> {
+export async function restoreRootKeys(savedState: SavedState, log: Log): Promise<void> {
   if (keysAreShared()) return;
-  const admits = await authorizedKeyMatcher(roleState);
-  const saved = await Promise.all([savedName, pendingName].map((name) => readSaved(roleState, name)));
+  const admits = await authorizedKeyMatcher(savedState);
+  const saved = await Promise.all([savedName, pendingName].map((name) => readSaved(savedState, name)));
   const admitted = (name: KeyName) => saved.map((pairs) => pairs[name]).find(admits);
   const standIns = keyNames.filter((name) => admitted(name) !== undefined && !admits(localKeyPair(name)));
   const files = standIns.flatMap((name) => filesOf(name, admitted(name)));
@@ -62,7 +62,7 @@ export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<v
   for (const path of obstacles) log.warning(`root's ssh key was not replaced: ${path} is in the way`);
   if (obstacles.length === 0)
     for (const name of standIns) log.info(`${join(directory, name)} is now the management node's key`);
-  await saveRootKeys(roleState);
+  await saveRootKeys(savedState);
   if (!keyNames.map(localKeyPair).some(admits)) {
     log.warning(
       `none of root's ssh keys is in ${authorizedKeys} of site.installdir: this node cannot log in to compute nodes`,
@@ -71,28 +71,28 @@ export async function restoreRootKeys(roleState: RoleState, log: Log): Promise<v
 }
 
 /** Saves the keys of this node that compute nodes accept, for the other nodes. @throws Failure `storage-*`. */
-export async function saveRootKeys(roleState: RoleState): Promise<void> {
+export async function saveRootKeys(savedState: SavedState): Promise<void> {
   if (keysAreShared()) return;
-  const admits = await authorizedKeyMatcher(roleState);
-  const saved = await readSaved(roleState, savedName);
+  const admits = await authorizedKeyMatcher(savedState);
+  const saved = await readSaved(savedState, savedName);
   const fresh = localKeyPairs().filter(([name, own]) => admits(own) && !admits(saved[name]));
-  if (fresh.length > 0) await roleState.write(savedName, { ...saved, ...Object.fromEntries(fresh) });
+  if (fresh.length > 0) await savedState.write(savedName, { ...saved, ...Object.fromEntries(fresh) });
 }
 
 /**
  * Saves new keys of the management node that compute nodes do not accept yet. `updatenode -k` distributes them later, without changing any
  * local file that could trigger a save. @throws Failure `storage-*`.
  */
-export async function savePendingRootKeys(roleState: RoleState): Promise<void> {
+export async function savePendingRootKeys(savedState: SavedState): Promise<void> {
   if (keysAreShared()) return;
-  const admits = await authorizedKeyMatcher(roleState);
+  const admits = await authorizedKeyMatcher(savedState);
   const coming = localKeyPairs().filter(([, own]) => !admits(own));
-  if (coming.length > 0) await roleState.write(pendingName, Object.fromEntries(coming));
+  if (coming.length > 0) await savedState.write(pendingName, Object.fromEntries(coming));
 }
 
 /** Restores this node's own keys, byte for byte. Throws system errors. */
 export async function restoreOwnRootKeys(log: Log): Promise<void> {
-  for (const path of await restoreOwnFiles(overrideName)) {
+  for (const path of await restoreOriginals(overrideName)) {
     log.warning(
       `root's ssh key was changed while this node was the management node and is kept; the node's original key is ${path}`,
     );
@@ -103,19 +103,19 @@ export async function restoreOwnRootKeys(log: Log): Promise<void> {
  * Makes the accepted key permanent on a node that keeps running xCAT on its own disk. Returns the paths where its previous key is kept.
  * @throws Failure `storage-*`; system errors.
  */
-export async function makeRootKeysPermanent(roleState: RoleState, log: Log): Promise<string[]> {
-  await restoreRootKeys(roleState, log);
+export async function makeRootKeysPermanent(savedState: SavedState, log: Log): Promise<string[]> {
+  await restoreRootKeys(savedState, log);
   rmSync(clientConfiguration, { force: true });
   return makeOverridesPermanent(overrideName);
 }
 
 /** Returns a test for whether compute nodes accept a key. */
-async function authorizedKeyMatcher(roleState: RoleState): Promise<(pair: KeyPair | undefined) => boolean> {
-  const { installDirectory = '/install' } = await readSavedSite(roleState);
+async function authorizedKeyMatcher(savedState: SavedState): Promise<(pair: KeyPair | undefined) => boolean> {
+  const { installDirectory = '/install' } = await readSavedSite(savedState);
   const words = new Set<string>();
   // xcatconfig writes below /install unless told otherwise, whatever the site table says.
   for (const top of new Set(['/install', installDirectory])) {
-    const text = await sharedStorage(attachedSet()?.directory ?? top, roleState.deadline).read(
+    const text = await sharedStorage(usedDataSet()?.directory ?? top, savedState.deadline).read(
       join(top, authorizedKeys),
     );
     for (const word of text?.split(/\s+/) ?? []) words.add(word);
@@ -130,8 +130,8 @@ function keysAreShared(): boolean {
   return currentAttachments().some(({ path }) => `${directory}/`.startsWith(`${path}/`));
 }
 
-async function readSaved(roleState: RoleState, name: string): Promise<KeyPairs> {
-  return ((await roleState.read(name)) ?? {}) as KeyPairs;
+async function readSaved(savedState: SavedState, name: string): Promise<KeyPairs> {
+  return ((await savedState.read(name)) ?? {}) as KeyPairs;
 }
 
 function localKeyPairs(): (readonly [KeyName, KeyPair])[] {

@@ -1,27 +1,34 @@
 import { replaceFile, resolveLinks } from '../host/files/atomic-file';
-import { freeName } from '../host/files/paths';
+import { unusedPath } from '../host/files/paths';
 import { textLines } from '../host/files/text-file';
 import { entriesOf, familyOfEntry, type HostsLine, hostsFile, parseHostsLine } from '../host/names/hosts-file';
-import { among, withoutLines } from '../host/names/line-edits';
+import { lineMatcher, withoutLines } from '../host/names/line-edits';
 import type { Deadline } from '../ocf/deadline';
-import { definedNodes, make, type SiteTable } from '../xcat/client';
+import { definedNodes, runMakeCommand, type SiteTable } from '../xcat/client';
 import {
   editHostsPermanently,
   hostsText,
-  makeNodeLines,
+  installSavedLines,
+  readHostsFile,
   recordedNodes,
   recordNodes,
-  setRoleLines,
-  wholeHostsText,
+  runMakehostsRecorded,
 } from './hosts-entries';
-import { extendHistory, historyName, type OwnNames, outdatedLines, ownNames, staysOnHost } from './hosts-history';
+import {
+  extendHistory,
+  historyFileName,
+  isHostSpecificEntry,
+  type OwnNames,
+  outdatedLines,
+  ownNames,
+} from './hosts-history';
 import { nodeLineMatcher } from './makehosts-lines';
-import type { RoleState } from './role-state';
+import type { SavedState } from './role-state';
 
 const savedName = 'hosts';
 /** The entries that the set-up saves for the first start. */
 const firstName = 'names';
-export const hostsRecords = [savedName, firstName, historyName];
+export const hostsRecords = [savedName, firstName, historyFileName];
 
 interface InitialHostsEntries {
   readonly lines: readonly string[];
@@ -39,24 +46,24 @@ export async function restoreHostsEntries(
   site: SiteTable,
   makehosts: 'always' | 'auto' | 'never',
   isRestored: boolean,
-  roleState: RoleState | undefined,
+  savedState: SavedState | undefined,
   deadline: Deadline,
 ): Promise<void> {
   const own = ownNames(site);
-  const { lines, isComplete, nodes } = await readSavedEntries(roleState);
-  const saved = isRestored ? linesToSave(wholeHostsText(), own) : lines;
+  const { lines, isComplete, nodes } = await readSavedEntries(savedState);
+  const saved = isRestored ? linesToSave(readHostsFile(), own) : lines;
   const text = hostsText();
   const outdated =
-    roleState && isComplete && !isRestored ? await outdatedLines(linesToSave(text, own), saved, roleState) : [];
+    savedState && isComplete && !isRestored ? await outdatedLines(linesToSave(text, own), saved, savedState) : [];
   if (makehosts === 'always' || (makehosts === 'auto' && !isComplete)) {
-    await setRoleLines({ hidden: outdated });
-    await makeNodeLines(nodes ?? (await definedNodes(deadline)), () => make(['makehosts'], deadline));
-    await setRoleLines({ restored: linesToAdd(hostsText(), saved, own) });
+    await installSavedLines({ hidden: outdated });
+    await runMakehostsRecorded(nodes ?? (await definedNodes(deadline)), () => runMakeCommand(['makehosts'], deadline));
+    await installSavedLines({ restored: linesToAdd(hostsText(), saved, own) });
   } else {
-    await setRoleLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
+    await installSavedLines({ hidden: outdated, restored: linesToAdd(withoutLines(text, outdated), saved, own) });
     if (nodes) await recordNodes(nodes);
   }
-  if (roleState) await saveHostsEntries(site, roleState, wholeHostsText(), isRestored ? undefined : outdated);
+  if (savedState) await saveHostsEntries(site, savedState, readHostsFile(), isRestored ? undefined : outdated);
 }
 
 /**
@@ -64,44 +71,48 @@ export async function restoreHostsEntries(
  * site that already has its nodes in /etc/hosts: it would reformat their lines, and bring back those that `makehosts -d` removed.
  */
 async function readSavedEntries(
-  roleState: RoleState | undefined,
+  savedState: SavedState | undefined,
 ): Promise<{ readonly lines: readonly string[]; readonly isComplete: boolean; readonly nodes?: readonly string[] }> {
-  const saved = asLines(await roleState?.read(savedName));
+  const saved = asLines(await savedState?.read(savedName));
   if (saved) return { lines: saved, isComplete: true };
-  const first = (await roleState?.read(firstName)) as Partial<InitialHostsEntries> | undefined;
+  const first = (await savedState?.read(firstName)) as Partial<InitialHostsEntries> | undefined;
   const lines = asLines(first?.lines) ?? [];
-  if (!roleState || !first?.fitTables) return { lines, isComplete: false };
-  const nodes = await definedNodes(roleState.deadline);
+  if (!savedState || !first?.fitTables) return { lines, isComplete: false };
+  const nodes = await definedNodes(savedState.deadline);
   return { lines, isComplete: lines.some(nodeLineMatcher(nodes)), nodes };
 }
 
 /** Saves the present names for the next node, and returns the saved lines. @throws as restoreHostsEntries. */
 export async function saveHostsEntries(
   site: SiteTable,
-  roleState: RoleState,
-  text = wholeHostsText(),
+  savedState: SavedState,
+  text = readHostsFile(),
   outdated?: readonly string[],
 ): Promise<string[]> {
   // A makehosts that was killed has emptied the file.
   if (text === '') return [];
   const own = ownNames(site);
-  const before = asLines(await roleState.read(savedName));
+  const before = asLines(await savedState.read(savedName));
   // Restored lines come first in the file, so sort to get the same list on each node.
   const after = linesToSave(text, own).sort();
   // Write the history first: it must contain a line before the list loses it.
-  await extendHistory({ before: before ?? [], after, outdated }, recordedNodes(), own, roleState);
+  await extendHistory({ before: before ?? [], after, outdated }, recordedNodes(), own, savedState);
   if (before?.length !== after.length || after.some((line, at) => line !== before[at]))
-    await roleState.write(savedName, after);
+    await savedState.write(savedName, after);
   return after;
 }
 
 /** Saves the names of a host with xCAT that has not been the cluster's management node yet. @throws as saveHostsEntries. */
-export async function saveInitialHostsEntries(site: SiteTable, roleState: RoleState, fitTables = false): Promise<void> {
+export async function saveInitialHostsEntries(
+  site: SiteTable,
+  savedState: SavedState,
+  fitTables = false,
+): Promise<void> {
   const own = ownNames(site);
   // The other host may start first, and must know which lines are this one's.
-  await extendHistory({ before: [], after: [] }, [], own, roleState);
-  await roleState.write(firstName, {
-    lines: linesToSave(wholeHostsText(), own),
+  await extendHistory({ before: [], after: [] }, [], own, savedState);
+  await savedState.write(firstName, {
+    lines: linesToSave(readHostsFile(), own),
     fitTables,
   } satisfies InitialHostsEntries);
 }
@@ -110,15 +121,15 @@ export async function saveInitialHostsEntries(site: SiteTable, roleState: RoleSt
  * Writes the management node's entries permanently on a node that keeps running xCAT on its own disk. If outdated lines are removed,
  * returns the path of a copy of the previous file. @throws as restoreHostsEntries.
  */
-export async function makeHostsEntriesPermanent(site: SiteTable, roleState: RoleState): Promise<string | undefined> {
+export async function makeHostsEntriesPermanent(site: SiteTable, savedState: SavedState): Promise<string | undefined> {
   const own = ownNames(site);
-  const { lines, isComplete } = await readSavedEntries(roleState);
-  const text = wholeHostsText();
-  const outdated = isComplete ? await outdatedLines(linesToSave(text, own), lines, roleState) : [];
-  const copy = outdated.length > 0 ? freeName(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
+  const { lines, isComplete } = await readSavedEntries(savedState);
+  const text = readHostsFile();
+  const outdated = isComplete ? await outdatedLines(linesToSave(text, own), lines, savedState) : [];
+  const copy = outdated.length > 0 ? unusedPath(`${resolveLinks(hostsFile)}.xcatha-before`) : undefined;
   if (copy) await replaceFile(copy, Buffer.from(text, 'latin1'));
-  if (!isComplete) await make(['makehosts'], roleState.deadline);
-  await editHostsPermanently(outdated, linesToAdd(withoutLines(wholeHostsText(), outdated), lines, own));
+  if (!isComplete) await runMakeCommand(['makehosts'], savedState.deadline);
+  await editHostsPermanently(outdated, linesToAdd(withoutLines(readHostsFile(), outdated), lines, own));
   return copy;
 }
 
@@ -130,20 +141,20 @@ function asLines(value: unknown): string[] | undefined {
 export function linesToSave(text: string, own: OwnNames): string[] {
   return textLines(text).filter((line) => {
     const entry = parseHostsLine(line);
-    return entry !== undefined && !staysOnHost(entry, own);
+    return entry !== undefined && !isHostSpecificEntry(entry, own);
   });
 }
 
 /** Returns the saved lines that are missing from a hosts text. A name that already has a local entry keeps it. */
 export function linesToAdd(text: string, saved: readonly string[], own: OwnNames): string[] {
   const here = text.split('\n');
-  const [isHere, isSaved] = [among(here), among(saved)];
+  const [isHere, isSaved] = [lineMatcher(here), lineMatcher(saved)];
   const keyOf = (entry: HostsLine, name: string) => `${familyOfEntry(entry)} ${name.toLowerCase()}`;
   const ownEntries = entriesOf(here.filter((line) => !isSaved(line)));
   const known = new Set(ownEntries.flatMap((entry) => entry.names.map((name) => keyOf(entry, name))));
   return saved.flatMap((line) => {
     const entry = isHere(line) ? undefined : parseHostsLine(line);
-    if (!entry || staysOnHost(entry, own)) return [];
+    if (!entry || isHostSpecificEntry(entry, own)) return [];
     const lacking = entry.names.filter((name) => !known.has(keyOf(entry, name)));
     if (lacking.length === entry.names.length) return [line];
     return lacking.length > 0 ? [`${entry.address} ${lacking.join(' ')}`] : [];

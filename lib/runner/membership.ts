@@ -27,20 +27,20 @@ export function needsActivation({ mode, journal }: SetupContext): boolean {
 }
 
 /** The nodes that are to be set up, and have not been; this node counts as joined. */
-export function notJoined({ nodes, clusterNodes, records, node }: SetupContext): string[] {
+export function pendingNodes({ nodes, clusterNodes, records, node }: SetupContext): string[] {
   const joined = [node, ...records.map((record) => record.node)];
   return (nodes ?? clusterNodes).filter((name) => !joined.includes(name));
 }
 
 /** The nodes that the group may run on after this run. The active node is one of them even if its record is lost. */
 export function allowedNodes(context: SetupContext): string[] {
-  if (staysStopped(context)) return [];
-  const missing = notJoined(context).filter((name) => name !== context.activeOn);
+  if (waitsForOtherNodes(context)) return [];
+  const missing = pendingNodes(context).filter((name) => name !== context.activeOn);
   return (context.nodes ?? context.clusterNodes).filter((name) => !missing.includes(name));
 }
 
 /** Whether the group may run on no node yet. */
-export function isUnstarted({ registered, banned, clusterNodes }: SetupContext): boolean {
+export function mayRunNowhere({ registered, banned, clusterNodes }: SetupContext): boolean {
   return !registered || clusterNodes.every((name) => banned.includes(name));
 }
 
@@ -48,10 +48,10 @@ export function isUnstarted({ registered, banned, clusterNodes }: SetupContext):
  * Whether the group waits for the last node. With --device and --after, the administrator may move the storage to each node for its set-up,
  * and must not find it in use by the cluster.
  */
-export function staysStopped(context: SetupContext): boolean {
+export function waitsForOtherNodes(context: SetupContext): boolean {
   const { options, after, filesystem } = context;
   const mayBeMoved = options.drbd === undefined && (after ?? filesystem) !== undefined;
-  return mayBeMoved && !options.serveAtOnce && isUnstarted(context) && notJoined(context).length > 0;
+  return mayBeMoved && !options.serveAtOnce && mayRunNowhere(context) && pendingNodes(context).length > 0;
 }
 
 /**
@@ -64,7 +64,7 @@ export function outdatedNodes({ records, node, addsLaterResources }: SetupContex
 }
 
 /** Returns a message that names the outdated nodes, or undefined if there are none. */
-export function outdatedText(context: SetupContext): string | undefined {
+export function outdatedNodesText(context: SetupContext): string | undefined {
   const names = outdatedNodes(context).join(', ');
   const advice = 'upgrade xcatha there, then run xcatha-setup there';
   return names ? `registration waits for: ${names}, last set up with an older xcatha; ${advice}` : undefined;

@@ -2,7 +2,7 @@ import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { takeOwnership } from '../shared-data/claim';
-import { type Claimant, claimant, releaseOwnership, renewOwnership, requireOwnership } from '../shared-data/owner';
+import { type Claimant, ownerIdOf, releaseOwnership, renewOwnership, requireOwnership } from '../shared-data/owner';
 
 const renewEveryMs = 3000;
 const ownerTimeoutMs = 30_000;
@@ -30,7 +30,7 @@ export class OwnerLease {
     node: string,
     private readonly log: Log,
   ) {
-    this.me = { ...claimant(node), bySetup: true };
+    this.me = { ...ownerIdOf(node), bySetup: true };
   }
 
   /** Acquires the lease, unless it is already held. @throws Failure `owned`, `storage-*`. */

@@ -13,7 +13,7 @@ import {
   type StepIo,
   type StepPlan,
 } from './step';
-import { isDataUsed, rollbackProblem } from './used-data';
+import { mayHaveBeenWritten, rollbackProblem } from './used-data';
 
 /** A step and the result of its check. */
 export interface CheckedStep<AStep> {
@@ -117,7 +117,7 @@ export async function performSteps<
     await journal.finish(step.id);
   };
   // Record this now: the steps claim the data again, and the owner record then no longer shows who used it.
-  if (await isDataUsed(journal)) await journal.noteDataUsed();
+  if (await mayHaveBeenWritten(journal)) await journal.noteDataUsed();
   await runInOrder(checked, context, reporter, stop, perform, async (step, error) => {
     if (!step) return interrupted();
     const failure = reworded(messageFor(error), (text) => `failed at ${step.title(context)}: ${text}`);

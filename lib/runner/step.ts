@@ -1,10 +1,10 @@
-import type { SiteUnit } from '../cluster/configuration/followers';
+import type { CustomUnit } from '../cluster/configuration/followers';
 import type { PeerMount } from '../cluster/state/storage';
 import type { Message } from '../findings/finding';
 import type { Accounts } from '../host/accounts';
-import type { HeldAddress } from '../host/network/addresses';
+import type { NicAddress } from '../host/network/addresses';
 import type { VirtualAddress } from '../host/network/virtual-address';
-import type { AttachMode, Attachment } from '../host/storage/attachment';
+import type { AttachMode, SharedPath } from '../host/storage/attachment';
 import type { FreeSpace } from '../host/storage/directory';
 import type { Inventory } from '../inspection/facts/own-xcat';
 import type { Versions } from '../inspection/facts/versions';
@@ -14,10 +14,10 @@ import type { OwnerRecord } from '../shared-data/owner';
 import type { DatabaseEngine } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';
 import type { NodeRecord, OwnAddress } from '../xcat/records/node-record';
-import type { Origin } from '../xcat/records/origin';
+import type { DataSetOrigin } from '../xcat/records/origin';
 import type { OwnerLease } from './owner-lease';
 import type { Refusal } from './refusal';
-import type { RelayedView } from './relay/protocol';
+import type { SharedDirectoryInfo } from './relay/protocol';
 import type { Reporter } from './reporter';
 
 /** The result of a step's check. */
@@ -51,7 +51,7 @@ export function detailOf(finding: StepPlan): string {
 }
 
 /** An extra virtual address, with its interface and prefix on this node. */
-export interface ExtraVip extends HeldAddress {
+export interface ExtraVip extends NicAddress {
   readonly hostname?: string | undefined;
   /** The id of its resource, if the cluster has one. */
   readonly registeredAs?: string | undefined;
@@ -66,7 +66,7 @@ interface NodeContext {
   readonly set: string;
   readonly database: DatabaseEngine;
   /** xCAT's paths, and where the data of each is on the shared directory. */
-  readonly attachments: readonly Attachment[];
+  readonly attachments: readonly SharedPath[];
   /** The record of what this run and earlier ones have done on this node. */
   readonly journal: Journal;
   /** This node's lease on the shared directory. It must be taken before anything is written there. */
@@ -74,17 +74,17 @@ interface NodeContext {
 }
 
 /** The site's own paths and units (--share, --unit). */
-export interface Extras {
+export interface SiteAdditions {
   /** The paths other than xCAT's standard ones that are shared when this run ends. */
   readonly shares: readonly string[];
   /** Those of them that this run copies from this node. */
   readonly newShares: readonly string[];
   /** The units that run with the management node when this run ends, in start order. */
-  readonly units: readonly SiteUnit[];
+  readonly units: readonly CustomUnit[];
 }
 
 /** The context of the set-up's steps: the completed options, and the facts gathered before anything was changed. */
-export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
+export interface SetupContext extends NodeContext, ResolvedOptions, SiteAdditions {
   readonly options: SetupOptions;
   /** The free space of the shared directory, if a step has yet to make its file system. */
   readonly expectedSpace?: FreeSpace | undefined;
@@ -109,7 +109,7 @@ export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
   /** Warnings from the preflight checks. */
   readonly warnings: readonly Message[];
   /** The virtual address, with its interface and prefix on this node. */
-  readonly address: HeldAddress;
+  readonly address: NicAddress;
   /** The address and name before a change that this run makes, or that another node has made since this node's last set-up. */
   readonly former?: NodeRecord['former'];
   /** The extra virtual addresses: those that were given, and those that the pair already has. */
@@ -117,7 +117,7 @@ export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
   /** The manifest of the data set in the shared directory, if there is one. */
   readonly manifest: Manifest | undefined;
   /** Where the data set came from; undefined if an older release created it. */
-  readonly origin: Origin | undefined;
+  readonly origin: DataSetOrigin | undefined;
   readonly owner: OwnerRecord | undefined;
   readonly records: readonly NodeRecord[];
   /** This host is new to the data set. A record with its name may belong to replaced hardware. */
@@ -127,7 +127,7 @@ export interface SetupContext extends NodeContext, ResolvedOptions, Extras {
   /** Nodes that Pacemaker still knows but corosync does not. They are not in `clusterNodes`. */
   readonly unlisted: readonly string[];
   /** Set if only the active node has the shared directory mounted. That node then reads and writes there for this one. */
-  readonly relayed?: RelayedView | undefined;
+  readonly relayed?: SharedDirectoryInfo | undefined;
   /** The type of the shared directory's file system, as mountinfo names it. */
   readonly fileSystem: string;
   /** A description of that file system if it is local to this node, which suggests that the shared storage is not mounted. */
@@ -225,7 +225,7 @@ export function plannedAddresses({ address, hostname, extraVips }: SetupContext)
 }
 
 /** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */
-export interface Preliminary {
+export interface StoragePreparation {
   readonly id: string;
   readonly title: string;
   readonly finding: StepPlan;

@@ -1,6 +1,6 @@
 import { groupId } from '../cluster/configuration/model';
 import { bannedNodes, registeredParameters } from '../cluster/state/group';
-import { isAnyRegistered, type Retired } from '../cluster/state/retired';
+import { isAnyRegistered, type RetiredItems } from '../cluster/state/retired';
 import { type Finding, type Message, problem } from '../findings/finding';
 import { type Remedy, remedy, undoRun } from '../findings/remedy';
 import { shellWord } from '../host/programs/shell-word';
@@ -9,7 +9,7 @@ import type { Journal } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
 import { messageOf } from '../ocf/failure';
 import { queryCib, savedCib } from '../pacemaker/access';
-import { running } from '../services/running';
+import { startedState } from '../services/running';
 import { type OwnerRecord, readOwner } from '../shared-data/owner';
 import { type Manifest, manifestFile } from '../xcat/records/manifest';
 
@@ -19,7 +19,7 @@ import { type Manifest, manifestFile } from '../xcat/records/manifest';
 const limitMs = 30_000;
 
 /** Whether anyone but the set-up may have written to the data set of this unfinished run. @throws Failure `storage-*`, `bad-manifest`. */
-export async function isDataUsed(journal: Journal): Promise<boolean> {
+export async function mayHaveBeenWritten(journal: Journal): Promise<boolean> {
   if (!journal.entry('data')) return false;
   const { directory } = journal.options;
   const deadline = Deadline.in(limitMs);
@@ -31,7 +31,7 @@ export async function isDataUsed(journal: Journal): Promise<boolean> {
 /** Whether the run itself made the last claim on the data. Earlier releases do not store that in the owner record. */
 async function isOwnClaim(owner: OwnerRecord | undefined, manifest: Manifest, journal: Journal): Promise<boolean> {
   if (owner?.bySetup) return true;
-  if ((owner && owner.node !== journal.node) || running.all().length > 0) return false;
+  if ((owner && owner.node !== journal.node) || startedState.all().length > 0) return false;
   if (!(await isRegistered())) return true;
   if (!owner) return false;
   // xcatha-failover without Pacemaker has never started an unfinished set.
@@ -47,7 +47,7 @@ async function isRegistered(): Promise<boolean> {
 }
 
 /** Whether the cluster has the group that this run was to register, or has let it onto the node that this run was to add. */
-export async function isHandedOver({ mode, node }: Journal): Promise<boolean> {
+export async function isManagedByCluster({ mode, node }: Journal): Promise<boolean> {
   // Pacemaker saves a change only a moment later.
   const cib = await queryCib().catch(savedCib);
   if (!cib || !registeredParameters(cib)) return false;
@@ -59,10 +59,10 @@ export async function rollbackProblem(journal: Journal): Promise<Message | undef
   const { directory, restore, retire } = journal.options;
   if (retire) return retirementProblem(journal, retire);
   // The owner record does not tell yet: the cluster may be starting the group at this moment.
-  if (journal.entry('register')?.memo && (await isHandedOver(journal)))
+  if (journal.entry('register')?.memo && (await isManagedByCluster(journal)))
     return `the cluster may already run the management node on ${journal.node}: run xcatha-setup to finish`;
   try {
-    if (!(await isDataUsed(journal))) return undefined;
+    if (!(await mayHaveBeenWritten(journal))) return undefined;
   } catch (error) {
     // The rollback has to start this node's own xCAT again even if the storage has failed.
     if (!journal.isDataUsed && !(await isRegistered())) return undefined;
@@ -74,7 +74,7 @@ export async function rollbackProblem(journal: Journal): Promise<Message | undef
 }
 
 /** What has left the cluster may have been used on a host since. */
-async function retirementProblem(journal: Journal, retired: Retired): Promise<string | undefined> {
+async function retirementProblem(journal: Journal, retired: RetiredItems): Promise<string | undefined> {
   const cib = journal.entry('retire-cluster') && (await queryCib().catch(() => undefined));
   const begun = ['retire-cluster', 'retire-paths', 'retire-units', 'retire-records'] as const;
   // After a removal on the other host there is nothing left to finish.

@@ -1,11 +1,11 @@
-import { recall, remember } from '../host/run-state';
+import { loadState, storeState } from '../host/run-state';
 import type { Log } from '../ocf/log';
 import { databaseServers, serverEngines, serverPathsOf } from '../xcat/database-servers';
 import { thisDistribution } from '../xcat/distribution';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from './catalogue';
 
 /** Describes what is assumed about an unknown distribution, for an administrator to check; undefined for a known one. */
-export function assumptions(): string | undefined {
+export function assumedPlatformText(): string | undefined {
   const { name, assumed } = thisDistribution();
   if (!assumed) return undefined;
   const isMissing = (service: ServiceName) => unitsOf(service).length === 0;
@@ -26,9 +26,9 @@ export function assumptions(): string | undefined {
 const memory = 'distribution';
 
 /** Logs the assumptions about this node, once per boot. Throws system errors. */
-export function logAssumptions(log: Log): void {
+export function logAssumedPlatform(log: Log): void {
   const { name, assumed } = thisDistribution();
-  if (!assumed || recall(memory) === name) return;
-  log.warning(assumptions() ?? '');
-  remember(memory, name);
+  if (!assumed || loadState(memory) === name) return;
+  log.warning(assumedPlatformText() ?? '');
+  storeState(memory, name);
 }

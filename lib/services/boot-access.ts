@@ -4,8 +4,8 @@ import { parentsOf } from '../host/files/paths';
 import { procText } from '../host/programs/processes';
 import { shellWord } from '../host/programs/shell-word';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { mountBehindLinks, pathBehindLinks, readMounts } from '../host/storage/mounts';
-import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { readMounts, resolveMount, resolveSymlinks } from '../host/storage/mounts';
+import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { commandMark, type Problem } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
@@ -25,14 +25,14 @@ const inInstall = ['.', 'postscripts', 'postscripts/xcatdsklspost'];
 export async function unreadableFiles(service: ServiceInstance, site: SiteTable, deadline: Deadline) {
   const { name } = service;
   const [, user, group] = (name === 'http' ? workerOf(service) : name === 'tftp' && tftpAccount(site)) || [];
-  if (user === undefined || deadline.remaining() < storageLimitMs) return undefined;
+  if (user === undefined || deadline.remaining() < storageTimeoutMs) return undefined;
   const { tftpDirectory = '/tftpboot', installDirectory = '/install' } = site;
   const mounts = readMounts();
-  const shared = mountBehindLinks(mounts, configurationDirectory)?.device;
+  const shared = resolveMount(mounts, configurationDirectory)?.device;
   const sharedIn = (directory: string, paths: readonly string[]) =>
     paths
-      .map((path) => pathBehindLinks(mounts, join(directory, path)))
-      .filter((path) => mountBehindLinks(mounts, path)?.device === shared);
+      .map((path) => resolveSymlinks(mounts, join(directory, path)))
+      .filter((path) => resolveMount(mounts, path)?.device === shared);
   const served = sharedIn(tftpDirectory, inTftp);
   if (name === 'http') served.unshift(...sharedIn(installDirectory, inInstall));
   if (served.length === 0) return undefined;
@@ -46,7 +46,7 @@ export async function unreadableFiles(service: ServiceInstance, site: SiteTable,
     .run(words)
     .catch(() => undefined);
   // in.tftpd enters its directory as root.
-  const aboveRoot = name === 'tftp' ? parentsOf(pathBehindLinks(mounts, tftpDirectory)) : [];
+  const aboveRoot = name === 'tftp' ? parentsOf(resolveSymlinks(mounts, tftpDirectory)) : [];
   const closed = (found?.stdout.match(/.+/g) ?? []).filter((path) => !aboveRoot.includes(path));
   const message = `${name} may not read ${closed.join(', ')}, so nodes cannot boot${commandMark}chmod a+rX ${closed.map(shellWord).join(' ')}`;
   return closed.length > 0 ? ({ id: 'files-unreadable', message } satisfies Problem) : undefined;

@@ -1,4 +1,4 @@
-import { withoutChildren, workDone } from '../host/programs/processes';
+import { cpuAndIo, topLevelPids } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
@@ -7,7 +7,7 @@ import { conserver, goconserver } from './consoles';
 import { dhcpd } from './dhcp/dhcpd';
 import { named } from './dns/named';
 import { http } from './http';
-import { exportsBelongToRole, nfs } from './nfs/service';
+import { exportsOnlyShared, nfs } from './nfs/service';
 import { ntp } from './ntp/service';
 import { tftp } from './tftp';
 import { xcatd } from './xcatd/service';
@@ -20,7 +20,7 @@ export type ServiceName = keyof typeof catalogue;
 export const serviceNames = Object.keys(catalogue) as readonly ServiceName[];
 
 /** Whether a service needs software of its own on a node: xcatd cannot provide it. */
-export function isIndependent(name: ServiceName): boolean {
+export function needsOwnPackage(name: ServiceName): boolean {
   return !catalogue[name].replacesXcatdBuiltin;
 }
 
@@ -32,7 +32,7 @@ export function unitsOf(name: ServiceName): string[] {
  * Sends the service's own request, if it has one and the address of the management node is known. Returns the problem, if any. Without
  * `limitMs` it waits for as long as the service makes progress, and silence at the deadline is only `service-waits`.
  */
-export async function askService(
+export async function sendHealthRequest(
   name: ServiceName,
   site: SiteTable,
   deadline: Deadline,
@@ -41,12 +41,12 @@ export async function askService(
   const { ask, hungReason = 'service-hung' } = catalogue[name];
   if (site.master === '' || !ask) return undefined;
   if (limitMs !== undefined) return ask(site, deadline.within(limitMs));
-  const { awaitAnswer, sustainedWork } = await import('../xcat/await-answer.js');
-  const isWorking = sustainedWork(workDone);
+  const { awaitAnswer, busyProcessDetector } = await import('../xcat/await-answer.js');
+  const isWorking = busyProcessDetector(cpuAndIo);
   const sample = () => {
     const pids = unitsOf(name).flatMap(unitProcesses);
     // Only a new main process is a restart: the web server replaces its children all the time.
-    return { progress: withoutChildren(pids).join(), isWorking: isWorking(pids) };
+    return { progress: topLevelPids(pids).join(), isWorking: isWorking(pids) };
   };
   const daemon = { name, sample, reasons: { waits: 'service-waits', hung: hungReason } } as const;
   return awaitAnswer(daemon, (later) => ask(site, later), deadline).catch((error: unknown) =>
@@ -55,13 +55,13 @@ export async function askService(
 }
 
 /** Whether a service belongs to the management node, so that only the cluster starts it and it is disabled at boot. */
-export function belongsToRole(name: ServiceName): boolean {
-  return name === 'nfs' ? exportsBelongToRole() : catalogue[name].supervisor !== 'node';
+export function isClusterManaged(name: ServiceName): boolean {
+  return name === 'nfs' ? exportsOnlyShared() : catalogue[name].supervisor !== 'node';
 }
 
 /** Returns the installed units that belong to the management node, in start order. */
-export function roleUnits(): string[] {
-  return serviceNames.filter(belongsToRole).flatMap(unitsOf);
+export function managedUnits(): string[] {
+  return serviceNames.filter(isClusterManaged).flatMap(unitsOf);
 }
 
 /** Returns the local files that xCAT's commands write for its services, and their .xcatbak backups. */

@@ -3,14 +3,14 @@ import { networkInterfaces } from 'node:os';
 import { uptimeSeconds } from '../host/clock';
 import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import { killProcess, processStartTime, withoutChildren } from '../host/programs/processes';
+import { killProcess, processStartTime, topLevelPids } from '../host/programs/processes';
 import type { UnitDefinition } from '../host/programs/unit-definition';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import type { RoleState } from '../role-state/role-state';
+import type { SavedState } from '../role-state/role-state';
 import { configurationDirectory } from '../xcat/layout';
-import { isGeneratedByXcat, runBy, type Service } from './service';
+import { isGeneratedByXcat, type Service, unitFields } from './service';
 
 /** Written by makeconservercf. */
 export const conserverFile = '/etc/conserver.cf';
@@ -23,7 +23,7 @@ export const rotationFile = '/etc/logrotate.d/goconserver';
 const common = { family: 'consoles', supervisor: 'systemd', politeMs: 200 } as const;
 
 export const conserver: Service = {
-  ...runBy({
+  ...unitFields({
     debian: ['conserver', 'conserver-server'],
     redHat: ['conserver'],
     suse: ['conserver'],
@@ -76,7 +76,7 @@ export function addTrustedAddresses(text: string, addresses: readonly string[]):
 }
 
 export const goconserver: Service = {
-  ...runBy(['goconserver']),
+  ...unitFields(['goconserver']),
   ...common,
   tcp: [12429, 12430],
   // Its exit code on SIGTERM. The journal would report every stop as a failure.
@@ -112,14 +112,14 @@ export function isConsoleServer(name: string): name is ConsoleServer {
  * @throws Failure `storage-*`.
  */
 export async function consoleServerInUse(
-  roleState: RoleState | undefined,
+  savedState: SavedState | undefined,
   deadline: Deadline,
 ): Promise<ConsoleServer | undefined> {
   const installed = names.filter((name) => consoleServers[name].units().length > 0);
   if (installed.length < 2) return installed[0];
   const running = runningConsoleServer();
   if (running) return running;
-  const saved = roleState && (await savedConsoleServer(roleState));
+  const saved = savedState && (await savedConsoleServer(savedState));
   if (saved) return saved;
   const lock = await sharedStorage(configurationDirectory, deadline).read(consoleLock);
   if (lock) return /^.*goconserver/.test(lock) ? 'goconserver' : 'conserver';
@@ -133,17 +133,17 @@ function runningConsoleServer(): ConsoleServer | undefined {
 }
 
 /** The console server that last ran on the management node, if any did. @throws Failure `storage-*`. */
-export async function savedConsoleServer(roleState: RoleState): Promise<ConsoleServer | undefined> {
-  const saved = await roleState.read(savedName);
+export async function savedConsoleServer(savedState: SavedState): Promise<ConsoleServer | undefined> {
+  const saved = await savedState.read(savedName);
   return names.find((name) => name === saved);
 }
 
 /** Saves which console server runs, for the next node. @throws Failure `storage-*`. */
 export async function saveConsoleServer(
-  roleState: RoleState,
+  savedState: SavedState,
   name: ConsoleServer | undefined = runningConsoleServer(),
 ): Promise<void> {
-  if (name) await roleState.write(savedName, name);
+  if (name) await savedState.write(savedName, name);
 }
 
 /**
@@ -151,10 +151,10 @@ export async function saveConsoleServer(
  * errors.
  */
 export async function remakeConserverEntries(deadline: Deadline): Promise<void> {
-  const { make } = await import('../xcat/client.js');
+  const { runMakeCommand } = await import('../xcat/client.js');
   const accessBlock = /^access \*[^}]*\}/m;
   const [access] = accessBlock.exec(readLocalFile(conserverFile) ?? '') ?? [];
-  await make(['makeconservercf'], deadline);
+  await runMakeCommand(['makeconservercf'], deadline);
   const made = readLocalFile(conserverFile) ?? '';
   if (access !== undefined)
     await replaceFile(
@@ -171,6 +171,6 @@ export async function remakeConserverEntries(deadline: Deadline): Promise<void> 
 export function reloadConserverIfChanged(): void {
   const changedAt = (statSync(conserverFile, { throwIfNoEntry: false })?.mtimeMs ?? 0) / 1000;
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
-  const [main] = withoutChildren(conserver.units().flatMap(unitProcesses));
+  const [main] = topLevelPids(conserver.units().flatMap(unitProcesses));
   if (main !== undefined && changedAt - bootedAt > (processStartTime(main) ?? 0)) killProcess(main, 'SIGHUP');
 }

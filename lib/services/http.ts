@@ -3,12 +3,12 @@ import { askWebServer } from '../host/network/service-requests';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
-import { runBy, type Service } from './service';
+import { type Service, unitFields } from './service';
 
 const usualPort = 80;
 
 export const http: Service = {
-  ...runBy({ debian: ['apache2'], redHat: ['httpd'], suse: ['apache2'], unknown: ['apache2', 'httpd'] }),
+  ...unitFields({ debian: ['apache2'], redHat: ['httpd'], suse: ['apache2'], unknown: ['apache2', 'httpd'] }),
   family: 'network',
   supervisor: 'systemd',
   tcp: [usualPort],

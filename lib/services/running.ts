@@ -1,13 +1,13 @@
 import { networkInterfaces } from 'node:os';
-import { withFields } from '../host/files/json';
-import { type Listener, listenersAmong } from '../host/network/ports';
-import { type ProcessIdentity, stillRuns } from '../host/programs/processes';
+import { ifValid } from '../host/files/json';
+import { type Listener, listenersOfPids } from '../host/network/ports';
+import { isAlive, type ProcessIdentity } from '../host/programs/processes';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { forget, ResourceMemory, recall, remember } from '../host/run-state';
-import type { Attachment } from '../host/storage/attachment';
+import { dropState, loadState, PerResourceState, storeState } from '../host/run-state';
+import type { SharedPath } from '../host/storage/attachment';
 import type { ActionContext } from '../ocf/agent';
 import { forgetSavedSite, lastSavedSite } from '../role-state/saved-site';
-import { attachedSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached';
 import type { SiteTable } from '../xcat/client';
 import type { ServiceName } from './catalogue';
 import type { RequestedServices, RequiredService, ServiceInstance } from './selection';
@@ -16,7 +16,7 @@ import type { RequestedServices, RequiredService, ServiceInstance } from './sele
  * The state of an xcat-services resource on this node, for its stop, its monitors and other processes. A start can be killed
  * at any moment, so it records what it is about to do before it does it. The stored keys must not change: see `storedKeys`.
  */
-export interface Running {
+export interface StartedState {
   /** The cluster's name for this node. */
   readonly node?: string | undefined;
   readonly services: readonly ServiceInstance[];
@@ -46,8 +46,8 @@ export interface Running {
    */
   readonly idle?: readonly ServiceName[];
   /** The service directories that are attached to the shared data. Undefined if an earlier release started the services. */
-  readonly attachedDirectories?: readonly Attachment[];
-  /** Warnings about parts of the role state that could not be restored, for example on a full disk. */
+  readonly attachedDirectories?: readonly SharedPath[];
+  /** Warnings about parts of the saved state that could not be restored, for example on a full disk. */
   readonly restoreWarnings?: readonly string[];
   /** Notices about configurations that an earlier release has regenerated at its start, with the path of each backup. */
   readonly replaced?: readonly string[];
@@ -65,27 +65,27 @@ const storedKeys = {
   pendingConfig: 'unmade',
   restoreWarnings: 'lacking',
   hostsRestored: 'settled',
-} satisfies Partial<Record<keyof Running, string>>;
+} satisfies Partial<Record<keyof StartedState, string>>;
 
-function withKeys(state: Running, renamings: readonly (readonly string[])[]): Running {
+function withKeys(state: StartedState, renamings: readonly (readonly string[])[]): StartedState {
   const renamed = (key: string) => renamings.find(([from]) => from === key)?.[1] ?? key;
-  return Object.fromEntries(Object.entries(state).map(([key, value]) => [renamed(key), value])) as Running;
+  return Object.fromEntries(Object.entries(state).map(([key, value]) => [renamed(key), value])) as StartedState;
 }
 
-class RunningMemory extends ResourceMemory<Running> {
-  override recall(resource: string): Running | undefined {
+class RunningMemory extends PerResourceState<StartedState> {
+  override recall(resource: string): StartedState | undefined {
     const stored = super.recall(resource);
     const toFields = Object.entries(storedKeys).map(([field, key]) => [key, field]);
     return stored && withKeys(stored, toFields);
   }
 
-  override remember(resource: string, state: Running): void {
+  override remember(resource: string, state: StartedState): void {
     super.remember(resource, withKeys(state, Object.entries(storedKeys)));
   }
 }
 
 /** What each resource of the agent runs here, by its id in the cluster. */
-export const running = new RunningMemory('services', 'xcat-services', {
+export const startedState = new RunningMemory('services', 'xcat-services', {
   services: 'list',
   site: 'object',
   nfsRanBefore: 'boolean',
@@ -94,14 +94,14 @@ export const running = new RunningMemory('services', 'xcat-services', {
 });
 
 /** Whether a resource has the current NFS exports and clients. An earlier release recorded no stage. */
-export function servesNfs({ nfs, services }: Running): boolean {
+export function servesNfs({ nfs, services }: StartedState): boolean {
   return nfs ? nfs === 'serving' : services.some(({ name }) => name === 'nfs');
 }
 
 const siteMemory = 'xcat-site';
 
 /** The site settings read from xcatd, and whether site.master was wrong. */
-type CachedSite = Required<Pick<Running, 'site' | 'hasWrongMaster'>>;
+type CachedSite = Required<Pick<StartedState, 'site' | 'hasWrongMaster'>>;
 
 /**
  * Caches the site settings read from xcatd, with site.master corrected if necessary. The cache is shared by all resources of the agent,
@@ -116,7 +116,7 @@ export async function cacheSiteTable(
   if (master !== undefined)
     context.log.warning(`site.master is ${told.master}, not ${master}: no configuration is regenerated`);
   const learnt = { site: { ...told, master: master ?? told.master }, hasWrongMaster: master !== undefined };
-  remember(siteMemory, learnt);
+  storeState(siteMemory, learnt);
   return learnt;
 }
 
@@ -129,7 +129,7 @@ async function correctedMaster(
   { node, deadline }: Pick<ActionContext, 'node' | 'deadline'>,
 ): Promise<string | undefined> {
   const own = Object.values(networkInterfaces()).flatMap((nic) => nic?.map(({ address }) => address) ?? []);
-  const directory = attachedSet()?.directory;
+  const directory = usedDataSet()?.directory;
   if (master === '' || own.includes(master) || !node || !directory) return undefined;
   const { nodeRecordFile } = await import('../xcat/records/node-record.js');
   const ip = (await nodeRecordFile(directory, node).read(deadline))?.ip;
@@ -138,47 +138,50 @@ async function correctedMaster(
 
 /** Returns the site settings if they have been read from xcatd since this node became active. */
 export function cachedSite(): CachedSite | undefined {
-  return withFields<CachedSite>(recall(siteMemory), { site: 'object', hasWrongMaster: 'boolean' });
+  return ifValid<CachedSite>(loadState(siteMemory), { site: 'object', hasWrongMaster: 'boolean' });
 }
 
 export function forgetSite(): void {
-  forget(siteMemory);
+  dropState(siteMemory);
   forgetSavedSite();
 }
 
 /** Returns the state of a resource, updated with the cached site settings. */
-export function recallRunning(resource: string): Running | undefined {
-  const known = running.recall(resource);
+export function readStartedServices(resource: string): StartedState | undefined {
+  const known = startedState.recall(resource);
   return known && { ...known, ...cachedSite() };
 }
 
 /** Returns the site settings that were read last. Those of the state are from the start. */
-export function latestSite({ site }: Running): SiteTable {
+export function latestSite({ site }: StartedState): SiteTable {
   return lastSavedSite() ?? site;
 }
 
 /** Whether a start of any resource of the agent is under way on this node. */
 export function isStarting(): boolean {
-  return running.all().some(({ starter }) => starter !== undefined && stillRuns(starter));
+  return startedState.all().some(({ starter }) => starter !== undefined && isAlive(starter));
 }
 
 /**
  * Merges `change` into the stored state of a resource, if it has one, and returns the result. A start never stores a copy of its own,
  * because another resource's start may have generated its configurations meanwhile (actions/pending-config.ts). Throws system errors.
  */
-export function updateState(resource: string, change: (known: Running) => Partial<Running>): Running | undefined {
-  const known = running.recall(resource);
+export function updateState(
+  resource: string,
+  change: (known: StartedState) => Partial<StartedState>,
+): StartedState | undefined {
+  const known = startedState.recall(resource);
   if (!known) return undefined;
   const more = change(known);
   const state = { ...known, ...more };
   // Skip empty changes: the state may be that of another resource, whose action could be writing it.
-  if (Object.keys(more).length > 0) running.remember(resource, state);
+  if (Object.keys(more).length > 0) startedState.remember(resource, state);
   return state;
 }
 
 /** Records directories that are about to be attached. Throws system errors. */
-export function recordAttached(resource: string, places: readonly Attachment[]): void {
-  const isOther = ({ path }: Attachment) => !places.some((place) => place.path === path);
+export function recordServicePaths(resource: string, places: readonly SharedPath[]): void {
+  const isOther = ({ path }: SharedPath) => !places.some((place) => place.path === path);
   updateState(resource, ({ attachedDirectories = [] }) => ({
     attachedDirectories: [...attachedDirectories.filter(isOther), ...places],
   }));
@@ -198,7 +201,7 @@ export function recordStarted(resource: string, name: ServiceName, started: Serv
       services: now,
       pendingConfig: pendingConfig.filter((one) => one !== name),
       idle: started ? others : [...others, name],
-      listeners: listenersAmong(pids),
+      listeners: listenersOfPids(pids),
     };
   });
 }

@@ -4,20 +4,20 @@ import { attempt, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/return-codes';
-import type { RoleState } from '../role-state/role-state';
+import type { SavedState } from '../role-state/role-state';
 import type { SiteTable } from '../xcat/client';
 import {
-  belongsToRole,
   catalogue,
   conflictingUnits,
-  isIndependent,
+  isClusterManaged,
+  needsOwnPackage,
   type ServiceName,
   serviceNames,
   unitsOf,
 } from './catalogue';
 import { consoleServerInUse, isConsoleServer } from './consoles';
 import { chooseDhcp, dhcpUnits } from './dhcp/dhcpd';
-import { roleIsExported, roleUsesNfs } from './nfs/service';
+import { exportsSharedPaths, xcatUsesNfs } from './nfs/service';
 import { packageOf } from './packages';
 
 /** The services that a resource is to run. */
@@ -51,7 +51,7 @@ export function requestedServices({ services = [], except = [] }: SelectionParam
  * Returns the services requested for an action. If either parameter is invalid, the `last` valid selection applies: with the defaults, the
  * resource would start and stop services that the site has excluded or that belong to the other resource.
  */
-export function requestedForAction(
+export function servicesForAction(
   values: SelectionParameters,
   { instance, ignoredParameters }: Pick<ActionContext, 'instance' | 'ignoredParameters'>,
   last: RequestedServices | undefined,
@@ -64,7 +64,7 @@ export function requestedForAction(
   return requestedServices(values);
 }
 
-export function needsNoXcatd({ name }: { readonly name: ServiceName }): boolean {
+export function isNetworkService({ name }: { readonly name: ServiceName }): boolean {
   return catalogue[name].family === 'network';
 }
 
@@ -74,7 +74,7 @@ export function servicesProblem(text: string): string | undefined {
   return serviceListProblem(text) ?? (hasBoth ? 'names both console servers; xCAT runs one' : undefined);
 }
 
-export function exceptProblem(text: string): string | undefined {
+export function exceptParameterProblem(text: string): string | undefined {
   const families = serviceNames.map((name) => catalogue[name].family);
   return serviceListProblem(text, [...new Set([...serviceNames, ...families])]);
 }
@@ -110,14 +110,14 @@ export function serviceNamesOf(services: readonly ServiceInstance[]): ServiceNam
  */
 export async function chooseServices(
   { names, areRequired }: RequestedServices,
-  roleState: RoleState | undefined,
+  savedState: SavedState | undefined,
   deadline: Deadline,
 ): Promise<ServiceInstance[]> {
   const isToChoose = !areRequired && names.some(isConsoleServer);
-  const consoleServer = isToChoose ? await consoleServerInUse(roleState, deadline) : undefined;
+  const consoleServer = isToChoose ? await consoleServerInUse(savedState, deadline) : undefined;
   const isHere = (name: ServiceName) =>
     name === 'xcatd' || (isPresent(name) && (!isConsoleServer(name) || name === consoleServer));
-  const isWanted = (name: ServiceName) => (areRequired && isIndependent(name)) || isHere(name);
+  const isWanted = (name: ServiceName) => (areRequired && needsOwnPackage(name)) || isHere(name);
   return names.filter(isWanted).map((name) => {
     const units = unitsOf(name);
     if (units.length > 0) return { name, units };
@@ -130,7 +130,7 @@ export async function chooseServices(
 
 /** NFS counts as present only if it exports the management node's data. */
 function isPresent(name: ServiceName): boolean {
-  return unitsOf(name).length > 0 && (name !== 'nfs' || roleIsExported());
+  return unitsOf(name).length > 0 && (name !== 'nfs' || exportsSharedPaths());
 }
 
 /** The same services with the DHCP server that xCAT's site table names. */
@@ -165,11 +165,11 @@ export function servicesToStop(
 /** The units that the cluster controls for these services, including units that must not run beside them. */
 export function controlledUnits(services: readonly ServiceInstance[]): string[] {
   // An NFS server that also has exports of this host still starts at boot, but needs the settings.
-  const own = services.filter(({ name }) => belongsToRole(name) || (name === 'nfs' && roleUsesNfs()));
+  const own = services.filter(({ name }) => isClusterManaged(name) || (name === 'nfs' && xcatUsesNfs()));
   return [...new Set(own.flatMap((service) => [...service.units, ...conflictingUnits(service)]))];
 }
 
 /** Returns the names of the units that must be disabled at boot. */
 export function ownedUnitNames(services: readonly ServiceInstance[]): string[] {
-  return controlledUnits(services.filter(({ name }) => belongsToRole(name)));
+  return controlledUnits(services.filter(({ name }) => isClusterManaged(name)));
 }

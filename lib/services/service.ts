@@ -91,7 +91,7 @@ export interface ServiceData {
   readonly unflushed?: readonly string[];
   /** Those of `directories` that systemd creates when it first starts a unit (StateDirectory), by unit. */
   readonly stateDirectories?: Readonly<Record<string, string>>;
-  /** Files that xCAT's commands write outside the service's directories. Their text is saved in the role state. */
+  /** Files that xCAT's commands write outside the service's directories. Their text is saved in the saved state. */
   readonly files?: readonly string[];
   /** The configuration files that name the host's interfaces and addresses. */
   readonly namesNode?: readonly string[];
@@ -127,7 +127,7 @@ export interface ConfigGenerator {
 }
 
 /** Builds `units` and `candidates` from the names of a service's main unit and its companions. */
-export function runBy(main: UnitNames, ...beside: readonly UnitNames[]): Pick<Service, 'units' | 'candidates'> {
+export function unitFields(main: UnitNames, ...beside: readonly UnitNames[]): Pick<Service, 'units' | 'candidates'> {
   return { units: () => installedUnits([main, ...beside]), candidates: (on) => unitNames(main, on) };
 }
 
@@ -151,7 +151,7 @@ export function hookCommand(...args: readonly string[]): string {
 }
 
 /** For `mainFiles`: a server that reads the first of `paths` that exists. */
-export function mainFileAmong(server: ServerFile['server'], paths: readonly string[]): ServerFile[] {
+export function firstExistingConfig(server: ServerFile['server'], paths: readonly string[]): ServerFile[] {
   return [{ server, path: paths.find((path) => existsSync(path)) ?? paths[0] ?? '' }];
 }
 

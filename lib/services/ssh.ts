@@ -1,13 +1,13 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '../host/files/atomic-file';
-import { withFields } from '../host/files/json';
-import { namesIn, readLocalFile } from '../host/files/local-file';
+import { ifValid } from '../host/files/json';
+import { listDir, readLocalFile } from '../host/files/local-file';
 import { familyOf } from '../host/network/ip-address';
 import { isInstalled, run, runOk } from '../host/programs/run';
 import { type SshdSettings, sshdRuns, sshdSettings, sshPortsAt } from '../host/sshd';
 import { Deadline } from '../ocf/deadline';
-import type { RoleState } from '../role-state/role-state';
+import type { SavedState } from '../role-state/role-state';
 
 // sshd cannot choose its host key by address, and a second sshd cannot bind a port that the host's own holds for all addresses. So an
 // nftables rule hands connections to a virtual address to xcatha-ssh.socket, without changing a packet: firewalls and `Match` see the
@@ -42,13 +42,13 @@ export async function ownHostKeys(deadline: Deadline): Promise<HostKeys> {
 }
 
 /** @throws Failure `storage-*`. */
-export async function savedHostKeys(roleState: RoleState): Promise<HostKeys | undefined> {
-  return withFields<HostKeys>(await roleState.read(savedName), { keys: 'list', certificates: 'list' });
+export async function savedHostKeys(savedState: SavedState): Promise<HostKeys | undefined> {
+  return ifValid<HostKeys>(await savedState.read(savedName), { keys: 'list', certificates: 'list' });
 }
 
 /** Saves the keys for the other nodes; undefined removes them. @throws Failure `storage-*`. */
-export function saveHostKeys(keys: HostKeys | undefined, roleState: RoleState): Promise<void> {
-  return keys ? roleState.write(savedName, keys) : roleState.remove(savedName);
+export function saveHostKeys(keys: HostKeys | undefined, savedState: SavedState): Promise<void> {
+  return keys ? savedState.write(savedName, keys) : savedState.remove(savedName);
 }
 
 /** Returns the files that `sshDirectory` must hold. The settings come last, because the socket starts only if they exist. */
@@ -66,14 +66,14 @@ export function sshFiles({ keys, certificates }: HostKeys, addresses: readonly s
 
 /** Returns the files that `sshDirectory` holds now. */
 export function installedSshFiles(): Files {
-  return Object.fromEntries(namesIn(sshDirectory).map((name) => [name, readLocalFile(join(sshDirectory, name)) ?? '']));
+  return Object.fromEntries(listDir(sshDirectory).map((name) => [name, readLocalFile(join(sshDirectory, name)) ?? '']));
 }
 
 /** Installs the files and starts the socket, now and with sshd. @throws Failure as runOk; system errors. */
 export async function installSsh(files: Files, deadline: Deadline): Promise<void> {
   mkdirSync(sshDirectory, { recursive: true, mode: 0o700 });
   for (const [name, text] of Object.entries(files)) await replaceFile(join(sshDirectory, name), text, 0o600);
-  for (const name of namesIn(sshDirectory)) if (!(name in files)) rmSync(join(sshDirectory, name));
+  for (const name of listDir(sshDirectory)) if (!(name in files)) rmSync(join(sshDirectory, name));
   await sshdSettings(setting('HOST_KEYS'), deadline);
   for (const verb of ['enable', 'restart']) await runOk('systemctl', [verb, sshSocket], { deadline });
 }

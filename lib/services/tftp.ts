@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
-import { listeningPorts, whoListens } from '../host/network/ports';
+import { listenerPid, listeningPorts } from '../host/network/ports';
 import { killProcess, programName } from '../host/programs/processes';
 import { hasUnitFile } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
@@ -10,7 +10,7 @@ import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure } from '../ocf/failure';
 import type { SiteTable } from '../xcat/client';
 import type { Service } from './service';
-import { holderText, runsTftp, tftpPort } from './xcatd/service';
+import { portOwnerText, runsTftp, tftpPort } from './xcatd/service';
 
 // xcatd's own TFTP server starts seconds after DHCP and stops before it. This one replaces it, with the same options.
 
@@ -49,10 +49,10 @@ async function prepare(site: SiteTable, deadline: Deadline): Promise<string | un
     await updateTftp(site, deadline);
     return undefined;
   }
-  const holder = whoListens('udp', tftpPort);
+  const holder = listenerPid('udp', tftpPort);
   if (holder !== undefined) {
     if (runsTftp()) return 'xcatd already runs its own in.tftpd';
-    if (programName(holder) !== 'in.tftpd') return `udp port ${tftpPort} is held by ${holderText('udp', tftpPort)}`;
+    if (programName(holder) !== 'in.tftpd') return `udp port ${tftpPort} is held by ${portOwnerText('udp', tftpPort)}`;
     killProcess(holder);
     await waitUntil(() => !listeningPorts().has('udp', tftpPort), deadline.within(2000), 20);
   }

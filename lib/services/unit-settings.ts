@@ -9,7 +9,7 @@ import { hookCommand, type Service } from './service';
 // fits only one form of unit depends on the unit's definition.
 
 /** All units of the management node on this node, for the cluster to control. Throws system errors. */
-export function roleOwnedUnits(): OwnedUnit[] {
+export function unitsToManage(): OwnedUnit[] {
   return ownedUnits(serviceNames.map((name) => ({ name, units: unitsOf(name) })));
 }
 

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { resolveLinks } from '../host/files/atomic-file';
 import { isBelow } from '../host/files/paths';
-import { notAsPackaged } from '../host/packages';
+import { modifiedOrUnownedFiles } from '../host/packages';
 import { failureText, isInstalled, run } from '../host/programs/run';
 import type { Deadline } from '../ocf/deadline';
 import { unitsOf } from './catalogue';
@@ -22,7 +22,7 @@ export async function ownWebConfiguration(deadline: Deadline): Promise<string[]>
   const result = await run(program, ['-t', '-D', 'DUMP_INCLUDES'], { deadline, timeoutMs: 15_000 });
   // Apache lists its includes even if it then rejects a directive.
   if (result.code !== 0 && (result.timedOut || result.stdout === '')) throw new Error(failureText(result));
-  return ownIncludes(result.stdout, (paths) => notAsPackaged(paths, deadline));
+  return ownIncludes(result.stdout, (paths) => modifiedOrUnownedFiles(paths, deadline));
 }
 
 /** The site's files in Apache's `listing` of its includes. A link, as a2enconf makes it, is judged by the file that it leads to. */

@@ -1,6 +1,6 @@
-import { filesOutside, locationsText } from '../database/outside-files';
+import { locationsText, unsharedFiles } from '../database/outside-files';
 import type { FileLocation } from '../database/provision';
-import { provisionFor } from '../database/provisions';
+import { provisionerFor } from '../database/provisions';
 import { readSecretLine } from '../host/files/secret-file';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';
@@ -18,11 +18,11 @@ const serverLimitMs = 600_000;
 /** Returns why the first node's database cannot be set up, or undefined. Changes nothing. */
 export async function databaseProblem(context: SetupContext): Promise<string | undefined> {
   const problem = await rightsProblem(context);
-  return problem ?? (context.journal.isDone('data') ? undefined : outsideFilesProblem(context));
+  return problem ?? (context.journal.isDone('data') ? undefined : unsharedFilesProblem(context));
 }
 
 /** Returns a problem if the database has files outside the shared paths. Changes nothing. */
-export async function outsideFilesProblem(context: SetupContext): Promise<string | undefined> {
+export async function unsharedFilesProblem(context: SetupContext): Promise<string | undefined> {
   const { attachments, database, engine, manifest } = context;
   const sharedPaths = attachments.map(({ path }) => path);
   // Before the copy, files on the shared directory count as outside too: the copy and the original would both write to them.
@@ -30,7 +30,7 @@ export async function outsideFilesProblem(context: SetupContext): Promise<string
   const layout = { sharedPaths, directory, isLocal: !manifest || isActiveHere(context) };
   const outside: FileLocation[] = [];
   for (const each of new Set([engine, database])) {
-    outside.push(...(await filesOutside({ ...layout, engine: each }, Deadline.in(queryLimitMs))));
+    outside.push(...(await unsharedFiles({ ...layout, engine: each }, Deadline.in(queryLimitMs))));
   }
   if (outside.length === 0) return undefined;
   const advice = 'stop the database, move them into its data directory, and remove the setting or link';
@@ -40,7 +40,7 @@ export async function outsideFilesProblem(context: SetupContext): Promise<string
 /** Why the set-up cannot administer this node's database server. Undefined also if the server is stopped and cannot be asked. */
 async function rightsProblem({ database }: SetupContext): Promise<string | undefined> {
   if (database === 'sqlite') return undefined;
-  const provision = provisionFor(database);
+  const provision = provisionerFor(database);
   const deadline = Deadline.in(queryLimitMs);
   const { unit } = await provision.before(deadline);
   return unitProcesses(unit).length > 0 ? provision.rightsProblem(deadline) : undefined;
@@ -56,7 +56,7 @@ export async function testStoppedServer<Memo extends { readonly testedUnit?: str
   memo: Memo,
 ): Promise<void> {
   if (context.database === 'sqlite') return;
-  const provision = provisionFor(context.database);
+  const provision = provisionerFor(context.database);
   const deadline = Deadline.in(serverLimitMs);
   const { unit } = await provision.before(deadline);
   if (unitProcesses(unit).length > 0 || !(await provision.isInitialized(deadline))) return;
@@ -84,7 +84,7 @@ export function databasePassword(
   file: string | undefined,
   environment: Readonly<Record<string, string | undefined>>,
 ): string {
-  const variable = provisionFor(engine)?.passwordVariable ?? '';
+  const variable = provisionerFor(engine)?.passwordVariable ?? '';
   const password = file === undefined ? environment[variable] : firstLineOf(file);
   if (!password) {
     throw new Refusal([

@@ -2,17 +2,17 @@ import { applyPatch, backUpCib, type Draft, draftPatch } from '../cluster/change
 import { buildModel } from '../cluster/configuration/model';
 import { render } from '../cluster/configuration/render';
 import type { GroupOptions } from '../cluster/configuration/resources';
-import { type FenceRequest, fencesOf } from '../cluster/fencing/request';
-import { examineFencing, requireValues } from '../cluster/fencing/review';
+import { type FenceDeviceSpec, requestedDevices } from '../cluster/fencing/request';
+import { examineFencing, verifyStoredDevices } from '../cluster/fencing/review';
 import { valueIfKnown } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
-import type { SiteQuestions } from '../inspection/questions';
+import type { FactQueries } from '../inspection/questions';
 import type { SetupOptions } from '../options';
-import { type ClusterAccess, clusterAtRest, queryCib, runToolOk } from '../pacemaker/access';
+import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../pacemaker/access';
 import { type Cib, fencingState, primitives } from '../pacemaker/cib';
 import { fenceId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { performUnjournaled } from '../runner/runner';
-import { type Preliminary, StepPlan } from '../runner/step';
+import { StepPlan, type StoragePreparation } from '../runner/step';
 
 /** Longer than any storage resource takes to start. */
 const startMs = 900_000;
@@ -21,9 +21,12 @@ const startMs = 900_000;
  * Returns a step that configures fencing first, because Pacemaker starts the --after resource only once there is a fencing device or
  * fencing is disabled.
  */
-export async function preliminaryFencingStep(options: SetupOptions, { cib, node }: Cluster): Promise<Preliminary> {
+export async function preliminaryFencingStep(
+  options: SetupOptions,
+  { cib, node }: Cluster,
+): Promise<StoragePreparation> {
   const { after, fencing, nodes } = options;
-  const requested = fencesOf(options, hasWatchdog(cib));
+  const requested = requestedDevices(options, hasWatchdog(cib));
   const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes });
   const title = `${fencing ? 'the fencing devices are registered' : 'fencing is off'}, so that the cluster starts ${after}`;
   const changes = fencing
@@ -38,7 +41,7 @@ export async function preliminaryFencingStep(options: SetupOptions, { cib, node 
       performUnjournaled(title, reporter, stop, async () => {
         reporter.say(`backup of the previous CIB: ${await registerFencing(fences, options)}`);
         reporter.progress(`waiting for ${after}`);
-        await clusterAtRest(startMs, stop);
+        await waitForIdleCluster(startMs, stop);
       }),
     // The storage resource is running by now and needs the fencing configuration, so that is not rolled back.
     abandon: async ({ message }) => new Error(`${message}; the change to the cluster's fencing stays`),
@@ -47,17 +50,17 @@ export async function preliminaryFencingStep(options: SetupOptions, { cib, node 
 
 /** Whether the resource of --after cannot mount the directory, because the cluster has no fencing yet. */
 export async function isStorageHeldBack(
-  site: Pick<SiteQuestions, 'storage'>,
+  site: Pick<FactQueries, 'storage'>,
   { after }: SetupOptions,
   { cib }: Cluster,
 ): Promise<boolean> {
-  if (after === undefined || !waitsForFencing(cib)) return false;
+  if (after === undefined || !lacksFencingDevice(cib)) return false;
   const storage = valueIfKnown(await site.storage());
   return storage?.ownFileSystem !== undefined || storage?.kind === 'absent';
 }
 
 /** Whether Pacemaker starts no resource at all, because fencing is on and there is no device. */
-export function waitsForFencing(cib: Cib): boolean {
+export function lacksFencingDevice(cib: Cib): boolean {
   return fencingState(cib).enabled && !primitives(cib).some(({ attributes }) => attributes.class === 'stonith');
 }
 
@@ -65,7 +68,7 @@ export function waitsForFencing(cib: Cib): boolean {
  * Registers fencing devices before the group, in one atomic step, or turns fencing off if there are none. The arbiter and the levels are
  * registered later, with the group. Returns the path of the CIB backup. @throws Failure `cluster-refused`, `value-altered`.
  */
-async function registerFencing(fences: readonly FenceRequest[], options: GroupOptions): Promise<string> {
+async function registerFencing(fences: readonly FenceDeviceSpec[], options: GroupOptions): Promise<string> {
   const cib = await queryCib();
   const model = buildModel(options, { fences });
   const patch = await draftPatch(cib.text, {}, async (draft) => {
@@ -80,7 +83,7 @@ async function registerFencing(fences: readonly FenceRequest[], options: GroupOp
       await copyElement(`//primitive[@id='${device.id}']`, 'resources', whole, draft);
       if (keptOff) await copyElement(`//rsc_location[@id='${keptOff}']`, 'constraints', whole, draft);
     }
-    requireValues(fences, await queryCib(draft.access));
+    verifyStoredDevices(fences, await queryCib(draft.access));
   });
   const backup = backUpCib(cib.text);
   await applyPatch(patch, {});

@@ -5,10 +5,10 @@ import { readDrbdRecord } from '../features/drbd/record';
 import { diskIn, resourceFile } from '../features/drbd/resource-file';
 import { readLocalFile } from '../host/files/local-file';
 import { absolutePathProblem, trimSlash } from '../host/files/paths';
-import { type HeldAddress, heldAddresses } from '../host/network/addresses';
+import { type NicAddress, nicAddresses } from '../host/network/addresses';
 import { splitAlias } from '../host/network/interfaces';
 import { prefixLength } from '../host/network/ip-address';
-import { ownAddressBeside } from '../host/network/virtual-address';
+import { hostIpInSubnet } from '../host/network/virtual-address';
 import { shellWord } from '../host/programs/shell-word';
 import { storageFacts } from '../inspection/facts/shared-directory';
 import { Journal } from '../journal/journal';
@@ -17,12 +17,12 @@ import { attempt } from '../ocf/failure';
 import type { OptionName, Options, OptionTexts } from '../options';
 import { queryCib } from '../pacemaker/access';
 import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '../pacemaker/cib';
-import { arbiterId, everyNode, fenceId } from '../pacemaker/fencing/devices';
+import { anyTarget, arbiterId, fenceId } from '../pacemaker/fencing/devices';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
 import { isSetUp } from '../xcat/records/local-set';
 import type { NodeRecord } from '../xcat/records/node-record';
-import { pendingTexts } from './compat/pending-options';
-import { defaults, optionKey, optionTextsOf, rowsWith } from './read-options';
+import { readPendingOptions } from './compat/pending-options';
+import { defaults, optionKey, optionRowsWith, optionTextsOf } from './read-options';
 
 // Fills in the options that the set-up needs before it can read the shared directory. The others are inherited by resolveOptions.
 
@@ -48,13 +48,13 @@ export interface OptionSources {
   readonly drbdDisk?: string | undefined;
   /** The node records in the shared directory, if that directory was given. */
   readonly records?: readonly NodeRecord[] | undefined;
-  readonly held: readonly HeldAddress[];
+  readonly held: readonly NicAddress[];
   /** The database of this node's xCAT, before the set-up. */
   readonly cfgloc?: DatabaseLocation | undefined;
 }
 
 const lookMs = 30_000;
-const remembered = rowsWith('remembered').map(([name]) => name);
+const remembered = optionRowsWith('remembered').map(([name]) => name);
 
 /** Adds the known options to the given ones. `fallback` has the lowest priority. Never throws: the set-up reports what cannot be read. */
 export async function completeOptions(given: OptionTexts, fallback?: KnownOptions): Promise<CompletedOptions> {
@@ -70,7 +70,7 @@ export async function completeOptions(given: OptionTexts, fallback?: KnownOption
     cib,
     drbdDisk: diskIn(attempt(() => readLocalFile(resourceFile))),
     records: storage?.records.filter(({ set }) => set === storage.manifest?.set),
-    held: await heldAddresses(deadline).catch(() => []),
+    held: await nicAddresses(deadline).catch(() => []),
     cfgloc: isSetUp() ? undefined : await readCfgloc(deadline).then(parseCfgloc, () => undefined),
   };
   return completeOptionsFrom(given, evidence, fallback);
@@ -88,7 +88,7 @@ export function completeOptionsFrom(
   // A node that joins, or a restore, takes the engine of that data, whatever the local xCAT uses.
   const local = sources.some(({ texts }) => texts.directory !== undefined) ? [] : ofCfgloc(evidence.cfgloc);
   if (sources.length === 0 || ip === undefined) return fillIn(given, [...sources, ...local]);
-  const beside = (nic?: string) => ownAddressBeside({ ip, nic: nic && splitAlias(nic).nic }, evidence.held);
+  const beside = (nic?: string) => hostIpInSubnet({ ip, nic: nic && splitAlias(nic).nic }, evidence.held);
   const own = beside(given.nic) ?? beside();
   // The interface may have another name on this host, and the netmask of its network is the default.
   const fitted = sources.map(({ source, texts }) => {
@@ -126,7 +126,7 @@ function sourcesOf({ directory }: OptionTexts, { last, cib, drbdDisk, records = 
       ...(last ? [{ source: lastRun, texts: stillNeeded(last, cib) }] : []),
     ];
   }
-  const pending = cib && pendingTexts(cib);
+  const pending = cib && readPendingOptions(cib);
   const sources = [
     ...(last ? [{ source: lastRun, texts: only(optionTextsOf(last), ...remembered) }] : []),
     ...(pending ? [{ source: "the first node's set-up", texts: pending }] : []),
@@ -155,9 +155,9 @@ function registeredTexts(cib: Cib): OptionTexts | undefined {
 function stillNeeded({ nic, templates, fences = [], sbd }: Options, cib: Cib): OptionTexts {
   const lacksArbiter = fencingState(cib).enabled && !findResource(cib, arbiterId);
   const hasDevice = (node = ''): boolean =>
-    lacksArbiter && [everyNode, ...clusterNodes(cib)].includes(node) && findResource(cib, fenceId(node)) !== undefined;
+    lacksArbiter && [anyTarget, ...clusterNodes(cib)].includes(node) && findResource(cib, fenceId(node)) !== undefined;
   const named = fences.map(deviceName).filter((text) => hasDevice(text.split('=')[0]));
-  const fencing = { ...(named.length > 0 && { fences: named }), ...(sbd && hasDevice(everyNode) && { sbd }) };
+  const fencing = { ...(named.length > 0 && { fences: named }), ...(sbd && hasDevice(anyTarget) && { sbd }) };
   const pinging = Object.keys(fencing).length > 0 ? findResource(cib, pingId) : undefined;
   const ping = pinging && valuesOf(pinging, 'instance_attributes').host_list;
   const kept = templates !== undefined && existsSync(templates) ? templates : undefined;
@@ -193,7 +193,7 @@ function fillIn(given: OptionTexts, sources: readonly KnownOptions[]): Completed
 }
 
 /** Returns the line that tells the administrator which options were filled in. It omits the parameters of fencing devices. */
-export function takenText({ source, texts }: KnownOptions): string {
+export function inheritedOptionsText({ source, texts }: KnownOptions): string {
   const words = Object.entries(texts).flatMap(([name, text]) => {
     const flag = `--${optionKey(name)}`;
     if (typeof text === 'boolean') return [flag];

@@ -4,7 +4,7 @@ import { shares } from '../features/shares/steps';
 import { restoreUnitLinks, units } from '../features/units/steps';
 import type { RemovalStep, Step } from '../runner/step';
 import { pendingOptions } from './compat/pending-options';
-import { deactivate, links, removeLeftovers, vip, vipFree } from './steps/activation';
+import { attachStep, deactivate, duplicateAddressStep, removeLeftovers, vip } from './steps/activation';
 import { hostsEntry } from './steps/address-change';
 import { attributes, readdressXcat } from './steps/attributes';
 import { copyBack, preCopyBack } from './steps/copy-back';
@@ -12,10 +12,10 @@ import { data, preCopyData } from './steps/data';
 import { database } from './steps/database';
 import { interfaces } from './steps/interfaces';
 import { join, leave } from './steps/join';
-import { lateFiles } from './steps/late-files';
+import { mergeLocalWritesStep } from './steps/late-files';
 import { policy } from './steps/policy';
 import { firstStart, probes, register, removeGroup } from './steps/register';
-import { admission, formerNodes } from './steps/replacement';
+import { admitHostStep, removeFormerNodesStep } from './steps/replacement';
 import { serviceData } from './steps/service-data';
 import { keepServicesRunning, restoreLocalConfig, restoreUnits, services } from './steps/services';
 import { removeSsh, ssh } from './steps/ssh';
@@ -28,13 +28,13 @@ import { removeSsh, ssh } from './steps/ssh';
 export const plan: readonly Step[] = [
   drbd,
   hostsEntry,
-  vipFree,
+  duplicateAddressStep,
   preCopyData,
   vip,
   data,
   units,
   shares,
-  links,
+  attachStep,
   extraVips,
   attributes,
   database,
@@ -43,16 +43,16 @@ export const plan: readonly Step[] = [
   ssh,
   serviceData,
   deactivate,
-  admission,
+  admitHostStep,
   join,
   interfaces,
   releaseDrbd,
   register,
   pendingOptions,
-  formerNodes,
+  removeFormerNodesStep,
   probes,
   firstStart,
-  lateFiles,
+  mergeLocalWritesStep,
 ];
 
 /**

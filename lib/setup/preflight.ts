@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { checkTemplates } from '../cluster/configuration/render';
 import { network } from '../cluster/configuration/resources';
-import { fencesOf } from '../cluster/fencing/request';
+import { requestedDevices } from '../cluster/fencing/request';
 import { reviewFencing } from '../cluster/fencing/review';
-import { bannedNodes, registeredParameters, waitsForLastNode } from '../cluster/state/group';
+import { bannedNodes, isBannedEverywhere, registeredParameters } from '../cluster/state/group';
 import { mountedElsewhere, resolveStorage } from '../cluster/state/storage';
 import { examineExtraVips } from '../features/extra-vips/preflight';
 import type { ProvidedStorage } from '../features/feature';
@@ -11,8 +11,8 @@ import { storageFeature } from '../features/features';
 import { resolveExtras } from '../features/shares/preflight';
 import { type Finding, isProblem, type Message } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
-import type { HeldAddress } from '../host/network/addresses';
-import { addressPlacement } from '../host/network/claim';
+import type { NicAddress } from '../host/network/addresses';
+import { resolveInterface } from '../host/network/claim';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
 import type { AttachMode } from '../host/storage/attachment';
 import { mountAt } from '../host/storage/mounts';
@@ -20,16 +20,16 @@ import { requiredValue, valueIfKnown, valueOrSkip } from '../inspection/fact';
 import { requiredCluster } from '../inspection/facts/cluster';
 import { clusterAddresses } from '../inspection/facts/host-addresses';
 import type { StorageFacts } from '../inspection/facts/shared-directory';
-import { usefulTools } from '../inspection/facts/tools';
-import { versionsHere } from '../inspection/facts/versions';
-import { setupQuestions } from '../inspection/questions';
+import { optionalTools } from '../inspection/facts/tools';
+import { localVersions } from '../inspection/facts/versions';
+import { setupFactQueries } from '../inspection/questions';
 import {
-  crashProblem,
-  dataSetProblem,
-  groupNode,
-  linkProblem,
-  maskWarning,
+  activeNotSetUpProblem,
+  dataSetMismatch,
+  interfaceStateProblem,
+  netmaskWarning,
   nodeNamesProblem,
+  nodeRunningGroup,
   notMountedProblem,
   vipPlacementProblem,
 } from '../inspection/rules/admission';
@@ -42,7 +42,7 @@ import {
   withoutRemovedNodes,
 } from '../inspection/rules/agreement';
 import {
-  conflicts,
+  cibConflicts,
   nodeNamesFinding,
   quorumDeviceFinding,
   releaseFinding,
@@ -54,7 +54,7 @@ import { keaDdnsFinding } from '../inspection/rules/dhcp';
 import { selinuxFinding, toolFinding } from '../inspection/rules/host';
 import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../inspection/rules/mounts';
 import { resolverFinding } from '../inspection/rules/names';
-import { engineProblem, leftBehindProblem } from '../inspection/rules/own-xcat';
+import { engineProblem, moreLocalNodesProblem } from '../inspection/rules/own-xcat';
 import { exportsFinding, namedVariantFinding } from '../inspection/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../inspection/rules/storage';
 import { quorumFinding } from '../inspection/rules/survival';
@@ -70,20 +70,20 @@ import { firewallWarnings } from '../readiness/firewall';
 import { isNewHost } from '../runner/membership';
 import { OwnerLease } from '../runner/owner-lease';
 import { Refusal, refusalFor, refuseProblems, XcatMissing } from '../runner/refusal';
-import { relayedView } from '../runner/relay/active-node';
-import type { RelayedView } from '../runner/relay/protocol';
-import type { Preliminary, SetupContext } from '../runner/step';
+import { askForSharedDirectory } from '../runner/relay/active-node';
+import type { SharedDirectoryInfo } from '../runner/relay/protocol';
+import type { SetupContext, StoragePreparation } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';
 import { databasePassword } from './database-preflight';
 import { isStorageHeldBack, preliminaryFencingStep } from './early-fencing';
-import { disagreements, resolveOptions } from './resolve-options';
+import { optionMismatches, resolveOptions } from './resolve-options';
 import { softwareProblems } from './software-preflight';
 
 const lookMs = 60_000;
 
-type Site = ReturnType<typeof setupQuestions>;
+type Site = ReturnType<typeof setupFactQueries>;
 
 /** Collects problems, so that one refusal names as many as possible. */
 class Problems {
@@ -116,7 +116,7 @@ class Problems {
 interface Survey {
   readonly options: SetupOptions;
   readonly earlier: Journal | undefined;
-  readonly relayed: RelayedView | undefined;
+  readonly relayed: SharedDirectoryInfo | undefined;
   readonly site: Site;
   readonly deadline: Deadline;
   readonly problems: Problems;
@@ -136,10 +136,10 @@ export async function preflight(
   options: SetupOptions,
   earlier: Journal | undefined,
   log: Log,
-): Promise<SetupContext | Preliminary> {
-  const relayed = await relayedView(options);
+): Promise<SetupContext | StoragePreparation> {
+  const relayed = await askForSharedDirectory(options);
   const deadline = Deadline.in(lookMs);
-  const site = setupQuestions(deadline, options);
+  const site = setupFactQueries(deadline, options);
   const host = await examineHost({ options, earlier, relayed, site, deadline, problems: new Problems() });
   const { cluster, provided, storage, problems } = host;
   problems.add(...(await softwareProblems(options, valueIfKnown(await site.cfgloc()), deadline)));
@@ -191,7 +191,7 @@ async function admit(host: Host, log: Log): Promise<SetupContext> {
   // An xcatd that is still starting does not answer; the versions then come from the node's record.
   const versions = problems.any
     ? undefined
-    : await problems.attempt(() => versionsHere(database, deadline, member.ownRecord, records));
+    : await problems.attempt(() => localVersions(database, deadline, member.ownRecord, records));
   if (!resolved || !versions) throw problems.refusal();
 
   const outside = member.takesData ? await site.outside() : { known: [] };
@@ -309,7 +309,7 @@ function withMembership(host: Host, localSet: string | undefined) {
   const interrupted = hasBegun ? earlier : undefined;
   const isUnattached = localSet === undefined && !interrupted;
   // A restore stops the group first.
-  const activeOn = restore ? undefined : groupNode(cluster);
+  const activeOn = restore ? undefined : nodeRunningGroup(cluster);
   return {
     ...host,
     localSet,
@@ -349,11 +349,11 @@ async function checkAgreement(member: Member, resolved: ResolvedOptions, hosts: 
   const { options, site, problems, cluster, storage, address, localSet, records, living } = member;
   const { directory, ip, restore } = options;
   if (!restore)
-    problems.add(dataSetProblem(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
+    problems.add(dataSetMismatch(directory, storage.manifest, cluster, localSet, valueOrSkip(await site.removing())));
   const compared = options.former ? records.map((one) => ({ ...one, ip, hostname: resolved.hostname })) : records;
   problems.add(
     hostnameProblem(resolved.hostname, ip, cluster.clusterNodes, hosts),
-    ...disagreements(resolved, address.prefix, compared),
+    ...optionMismatches(resolved, address.prefix, compared),
     nodesProblem(cluster.node, resolved.nodes, living),
   );
 }
@@ -374,7 +374,7 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
     // A removal leaves fs-xcat in the cluster.
     const peerMount = parameters || mountAt(mounts, directory) ? undefined : mountedElsewhere(cluster, directory);
     if (peerMount) problems.add(peerMountProblem(directory, peerMount, cluster.node));
-    else if (!parameters || waitsForLastNode(cluster.cib))
+    else if (!parameters || isBannedEverywhere(cluster.cib))
       problems.add(...mountProblems(filesystem, directory, mounts));
     else if (bannedNodes(cluster.cib).includes(cluster.node)) problems.add(secondMountProblem(directory, mounts));
     if (relayed) problems.add(...absentDeviceProblems(filesystem));
@@ -383,7 +383,7 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
   problems.add(databaseProblem(options, manifest));
   if (member.isUnattached) {
     const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
-    problems.add(crashProblem(attached, directory, cluster));
+    problems.add(activeNotSetUpProblem(attached, directory, cluster));
   }
 }
 
@@ -398,7 +398,7 @@ async function countUnusedNodes(member: Member): Promise<number | undefined> {
   if (origin?.nodes === undefined || !isAwaited || interrupted || options.giveUpOwnData) return undefined;
   const count = (await site.inventory())?.nodes ?? 0;
   const from = cluster.clusterNodes.includes(origin.node) ? origin.node : undefined;
-  refuseProblems(leftBehindProblem(count, origin.nodes, options.directory, from));
+  refuseProblems(moreLocalNodesProblem(count, origin.nodes, options.directory, from));
   return count;
 }
 
@@ -409,11 +409,11 @@ async function hostWarnings(
 ): Promise<(Finding | undefined)[]> {
   return [
     ...findings,
-    maskWarning(address, held),
+    netmaskWarning(address, held),
     bootAddressFinding(ip, valueIfKnown(await site.persistent()) ?? []),
     ...ofAddresses,
     resolverFinding(ip, valueIfKnown(await site.resolverObstacle())),
-    toolFinding(valueOrSkip(await site.tools()), usefulTools, false),
+    toolFinding(valueOrSkip(await site.tools()), optionalTools, false),
     selinuxFinding(valueIfKnown(await site.selinux())),
     storage.manifest ? undefined : keaDdnsFinding(valueIfKnown(await site.missingKeaDdns())),
     quorumDeviceFinding(valueIfKnown(await site.clusterUnits()) ?? []),
@@ -432,7 +432,7 @@ async function examineCluster({ site, options, deadline }: Survey) {
   const unlisted = registeredParameters(found.cib) ? unlistedNodes(found, corosync) : [];
   const cluster = { ...found, clusterNodes: found.clusterNodes.filter((name) => !unlisted.includes(name)) };
   const { cib } = cluster;
-  const fences = fencesOf(options, hasWatchdog(cib));
+  const fences = requestedDevices(options, hasWatchdog(cib));
   const parameters = registeredParameters(cib);
   refuseProblems(nodeNamesFinding(corosync));
   const { handlers, findings: ofHandlers } = await storageFeature.examineHandlers(options, cluster, deadline);
@@ -443,10 +443,10 @@ async function examineCluster({ site, options, deadline }: Survey) {
     options.fencing ? startupFinding(cib) : undefined,
   ];
   if (!parameters)
-    refuseProblems(...safety, ...conflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));
+    refuseProblems(...safety, ...cibConflicts(cib, options.database, options.nodes ?? cluster.clusterNodes));
   if (options.after !== undefined) resolveStorage(options.after, cib, parameters ? undefined : options.directory);
   const fenced = fences.map(({ node }) => node);
-  refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, groupNode(cluster)));
+  refuseProblems(nodeNamesProblem(options, fenced, cluster), unsafeRepairProblem(cib, nodeRunningGroup(cluster)));
   return {
     cluster,
     unlisted,
@@ -462,14 +462,14 @@ async function examineCluster({ site, options, deadline }: Survey) {
 async function placeVip(site: Site, { ip, nic, netmask }: SetupOptions) {
   const link = await site.link(nic);
   const held = valueOrSkip(await site.addresses());
-  refuseProblems(linkProblem(link.nic, link.state) ?? vipPlacementProblem(ip, link.nic, netmask, held));
-  return { address: addressPlacement(ip, link.text, netmask, held), held };
+  refuseProblems(interfaceStateProblem(link.nic, link.state) ?? vipPlacementProblem(ip, link.nic, netmask, held));
+  return { address: resolveInterface(ip, link.text, netmask, held), held };
 }
 
 /** This node's first address in each network. The kernel's primary one may be a former address of the host that becomes virtual. */
-function ownAddressesOf(held: readonly HeldAddress[], virtual: readonly { readonly ip: string }[]): OwnAddress[] {
+function ownAddressesOf(held: readonly NicAddress[], virtual: readonly { readonly ip: string }[]): OwnAddress[] {
   const own = held.filter(({ ip, nic }) => nic !== 'lo' && isIPv4(ip) && !virtual.some((one) => one.ip === ip));
-  const firstBeside = ({ nic, ip, prefix }: HeldAddress) =>
+  const firstBeside = ({ nic, ip, prefix }: NicAddress) =>
     own.find((other) => other.nic === nic && other.prefix === prefix && sameNetwork(other.ip, ip, prefix));
   return own.filter((address) => firstBeside(address) === address).map(({ nic, ip, prefix }) => ({ nic, ip, prefix }));
 }

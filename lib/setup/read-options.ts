@@ -17,7 +17,7 @@ import { Refusal } from '../runner/refusal';
 const rows = Object.entries(optionTable) as [OptionName, OptionRow][];
 
 /** Returns the rows of the option table that have a value in this column. */
-export function rowsWith(column: keyof OptionRow): [OptionName, OptionRow][] {
+export function optionRowsWith(column: keyof OptionRow): [OptionName, OptionRow][] {
   return rows.filter(([, row]) => row[column] !== undefined);
 }
 
@@ -60,7 +60,7 @@ export function lacksRequired(texts: OptionTexts): boolean {
 
 /** The defaults, except those that apply only once the records in the shared directory have been read. */
 export const defaults: OptionTexts = Object.fromEntries(
-  rowsWith('default').flatMap(([name, row]) => (row.recorded && !row.remembered ? [] : [[name, row.default]])),
+  optionRowsWith('default').flatMap(([name, row]) => (row.recorded && !row.remembered ? [] : [[name, row.default]])),
 );
 
 /** Parses and validates the set-up's options without examining the system. @throws Refusal naming every invalid one. */
@@ -87,12 +87,12 @@ export function readOptions(texts: OptionTexts): SetupOptions {
 }
 
 /** Returns the options that determine what is done to a node, as a command line. Two runs with the same key are the same request. */
-export function optionsKey(options: SetupOptions): string {
+export function canonicalCommandLine(options: SetupOptions): string {
   const wordsOf = ([name, { resumesWith }]: [OptionName, OptionRow]) => {
     const words = [options[name] ?? []].flat().map((value) => `${flagsOf(name).split(',')[0]} ${value}`);
     return resumesWith === 'same in any order' ? words.sort() : words;
   };
-  const compared = rowsWith('resumesWith');
+  const compared = optionRowsWith('resumesWith');
   return [
     ...(options.restore ? [`restore ${options.restore.path}`] : []),
     ...compared.filter(([, row]) => !row.repeats).flatMap(wordsOf),

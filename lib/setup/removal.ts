@@ -1,7 +1,7 @@
 import { shareddata } from '../cluster/configuration/resources';
 import { registeredExtraVips } from '../cluster/state/followers';
 import { registeredParameters } from '../cluster/state/group';
-import { outdatedPaths, retireCommand } from '../cluster/state/retired';
+import { retireCommand, staleSharesByNode } from '../cluster/state/retired';
 import { mountedElsewhere } from '../cluster/state/storage';
 import { recordedExtraVips } from '../features/extra-vips/preflight';
 import { problem } from '../findings/finding';
@@ -9,10 +9,10 @@ import { remedy, undoRun } from '../findings/remedy';
 import { isBelow, outermostPaths, trimSlash } from '../host/files/paths';
 import { requiredValue } from '../inspection/fact';
 import { requiredCluster } from '../inspection/facts/cluster';
-import { siteQuestions } from '../inspection/questions';
+import { factQueries } from '../inspection/questions';
 import {
-  abandonProblem,
-  isReplaced,
+  discardDataProblem,
+  isDataSetSuperseded,
   lostStorageAdvice,
   type RemovalState,
   removalProblem,
@@ -48,7 +48,7 @@ export function prepareRemoval(log: Log, withoutStorage = false): Promise<Remova
 }
 
 /** Describes what a removal with --without-storage loses, and what this node is left with, one line each. */
-export function lossesOf({ node, directory, set, journal }: RemovalContext): string[] {
+export function dataLossLines({ node, directory, set, journal }: RemovalContext): string[] {
   const copied = savedProgress(set)?.paths ?? [];
   const wasFirst = journal.pastMemo('data') !== undefined;
   const ownData = wasFirst
@@ -68,7 +68,7 @@ export function lossesOf({ node, directory, set, journal }: RemovalContext): str
 async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalContext | undefined> {
   const deadline = Deadline.in(lookMs);
   const journal = Journal.read();
-  const site = siteQuestions(deadline, journal?.options);
+  const site = factQueries(deadline, journal?.options);
   const set = requiredValue(await site.ownSet());
   // This applies even if the node has not joined yet: the run has already changed its names, links and services.
   if (journal?.unfinished) {
@@ -84,7 +84,7 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   const common = { node, others, directory, set, database, ip, journal, hold: new OwnerLease(directory, node, log) };
   const main = { ip, hostname };
   if (withoutStorage) {
-    const obstacle = abandonProblem(situation.activeNode);
+    const obstacle = discardDataProblem(situation.activeNode);
     if (obstacle) throw new Refusal([obstacle]);
     const configured = (await site.settings())?.attachments ?? [];
     const attachments = [...configured, ...currentAttachments()].map(({ path }) => path);
@@ -123,10 +123,10 @@ async function contextOf(log: Log, withoutStorage: boolean): Promise<RemovalCont
   };
   const obstacle = removalProblem(place);
   if (obstacle !== undefined) throw new Refusal([obstacle]);
-  const replacedBy = isReplaced(place) ? manifest?.set : undefined;
+  const replacedBy = isDataSetSuperseded(place) ? manifest?.set : undefined;
   const own = replacedBy === undefined ? manifest : undefined;
   const holder = active ?? lastOwner ?? node;
-  const shares = outdatedPaths(cib)[node];
+  const shares = staleSharesByNode(cib)[node];
   if (own && shares)
     throw new Refusal([
       problem(`${node} still has its old content of ${shares.join(', ')}`, { command: retireCommand({ shares }) }),

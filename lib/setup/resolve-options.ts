@@ -1,14 +1,14 @@
 import { fileSystemOf, withDevicePath } from '../cluster/configuration/storage';
 import { registeredParameters } from '../cluster/state/group';
 import { type Finding, problem } from '../findings/finding';
-import { ownNameOf } from '../host/names/name-service';
-import { toChange, toChangeAddress } from '../inspection/rules/agreement';
+import { shortNameOfAddress } from '../host/names/name-service';
+import { changeAddressAdvice, redoAdvice } from '../inspection/rules/agreement';
 import { Journal } from '../journal/journal';
 import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../options';
 import { queryCib } from '../pacemaker/access';
 import { Refusal } from '../runner/refusal';
 import type { NodeRecord } from '../xcat/records/node-record';
-import { optionKey, rowsWith } from './read-options';
+import { optionKey, optionRowsWith } from './read-options';
 
 // The options in the nodes' records: what a node stores, what a later one inherits, and what must agree.
 
@@ -18,7 +18,7 @@ type Values = { readonly [Name in OptionName]?: unknown };
 export function recordedOptions<T extends Values>(
   source: T,
 ): Pick<T, keyof T & Exclude<keyof ResolvedOptions, 'filesystem'>> {
-  return Object.fromEntries(rowsWith('recorded').map(([name]) => [name, source[name]])) as T;
+  return Object.fromEntries(optionRowsWith('recorded').map(([name]) => [name, source[name]])) as T;
 }
 
 /**
@@ -29,7 +29,7 @@ export function resolveOptions(given: SetupOptions, records: readonly NodeRecord
   const first = records[0];
   const inherited: Values = first ?? {};
   const resolved: Options = Object.fromEntries(
-    rowsWith('recorded').map(([name, row]) => [name, given[name] ?? inherited[name] ?? row.default]),
+    optionRowsWith('recorded').map(([name, row]) => [name, given[name] ?? inherited[name] ?? row.default]),
   );
   const mounted = first?.filesystem && withDevicePath(first.filesystem);
   return {
@@ -50,8 +50,8 @@ export async function withFormerAddress(options: SetupOptions): Promise<SetupOpt
   if (!options.changeAddress) return options;
   const journal = Journal.read();
   if (journal?.unfinished) return { ...options, former: journal.options.former };
-  const { ip, hostname = ip && ownNameOf(ip) } = registeredParameters(await queryCib())?.['xcat-vip'] ?? {};
-  if (!ip || !hostname) throw new Refusal([`--change-address needs a registered management node: ${toChange}`]);
+  const { ip, hostname = ip && shortNameOfAddress(ip) } = registeredParameters(await queryCib())?.['xcat-vip'] ?? {};
+  if (!ip || !hostname) throw new Refusal([`--change-address needs a registered management node: ${redoAdvice}`]);
   const isSame = options.ip === ip && (options.hostname ?? hostname) === hostname;
   return isSame ? options : { ...options, hostname: options.hostname ?? hostname, former: { ip, hostname } };
 }
@@ -62,20 +62,20 @@ function widestNodes(records: readonly NodeRecord[]): readonly string[] | undefi
 }
 
 function nameFromHosts(ip: string, hosts: string): string {
-  const name = ownNameOf(ip, hosts);
+  const name = shortNameOfAddress(ip, hosts);
   if (name) return name;
   throw new Error(`${ip} has no host name: give one with --hostname, or add a line for it to /etc/hosts`);
 }
 
 /** Returns a problem for each option that must agree, and differs from another node's. `prefix` is that of the virtual address here. */
-export function disagreements(resolved: ResolvedOptions, prefix: number, records: readonly NodeRecord[]): Finding[] {
-  return rowsWith('mustAgree').flatMap(([name, row]) => {
+export function optionMismatches(resolved: ResolvedOptions, prefix: number, records: readonly NodeRecord[]): Finding[] {
+  return optionRowsWith('mustAgree').flatMap(([name, row]) => {
     const textIn = (source: Compared) => String(comparedValues(source)[name] ?? row.default ?? 'not given');
     const here = textIn({ ...resolved, prefix });
     const other = records.find((record) => textIn(record) !== here);
     if (!other) return [];
     const both = `${here} here and was ${textIn(other)} on ${other.node}`;
-    const advice = name === 'ip' || name === 'hostname' ? toChangeAddress : toChange;
+    const advice = name === 'ip' || name === 'hostname' ? changeAddressAdvice : redoAdvice;
     return [problem(`--${optionKey(name)} is ${both}`, `give the same on all nodes; ${advice}`)];
   });
 }

@@ -1,30 +1,30 @@
-import { notInTablesWarning } from '../features/extra-vips/steps';
+import { tablesNotUpdatedWarning } from '../features/extra-vips/steps';
 import { type Message, warning } from '../findings/finding';
 import { remedy, undoRun } from '../findings/remedy';
 import { withLock } from '../host/lock';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName, namesOfAddress } from '../host/names/name-service';
 import { shellWord } from '../host/programs/shell-word';
-import { fileSystemAdvice, fileSystemProblem, lacksAttributes } from '../host/storage/mounts';
+import { fileSystemAdvice, fileSystemProblem, lacksAclSupport } from '../host/storage/mounts';
 import { waitingFor } from '../host/waiting';
 import { Journal, lockFile } from '../journal/journal';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import type { SetupOptions } from '../options';
-import { comparisonForPlan, type PlanRemarks } from '../readiness/comparison/plan';
+import { comparisonForPlan, type WarningsAndNotes } from '../readiness/comparison/plan';
 import { Interrupted, Refusal, SetupFailure } from '../runner/refusal';
 import type { Reporter } from '../runner/reporter';
 import { type CheckedStep, checkPlan, performUnjournaled, plannedWarnings, undoSteps } from '../runner/runner';
-import type { Preliminary, SetupContext, Step } from '../runner/step';
-import { isHandedOver, rollbackProblem } from '../runner/used-data';
-import { assumptions } from '../services/assumptions';
+import type { SetupContext, Step, StoragePreparation } from '../runner/step';
+import { isManagedByCluster, rollbackProblem } from '../runner/used-data';
+import { assumedPlatformText } from '../services/assumptions';
 import { installXcat, notInstalledReason } from '../xcat/installation';
 import { preflight } from './preflight';
-import { optionsKey } from './read-options';
+import { canonicalCommandLine } from './read-options';
 import { retirementPlan } from './retire/plan';
 
 /** Returns the steps of a run with these options, and the warnings that precede the set-up's own. A restore has other ones. */
-export type PlanOf = (options: SetupOptions) => {
+export type PlanBuilder = (options: SetupOptions) => {
   readonly steps: readonly Step[];
   warnings?(context: SetupContext): Message[];
 };
@@ -80,18 +80,22 @@ export async function installMissingXcat(
  * Checks everything and returns the plan, without changing anything. Returns a preliminary step instead if one must first make the shared
  * directory available. @throws Refusal with all problems.
  */
-export async function prepare(options: SetupOptions, planOf: PlanOf, log: Log): Promise<PreparedSetup | Preliminary> {
+export async function prepare(
+  options: SetupOptions,
+  planOf: PlanBuilder,
+  log: Log,
+): Promise<PreparedSetup | StoragePreparation> {
   const earlier = journalHere(planOf);
   if (earlier?.unfinished && earlier.options.retire) {
     const advice = remedy`continue it: ${{ command: 'xcatha-setup retire' }}; or undo it first: ${undoRun}`;
     throw new Refusal([warning('a retirement was interrupted', advice)]);
   }
-  if (earlier?.unfinished && optionsKey(earlier.options) !== optionsKey(options)) {
+  if (earlier?.unfinished && canonicalCommandLine(earlier.options) !== canonicalCommandLine(options)) {
     const { restore } = earlier.options;
     const again = restore ? ` restore ${shellWord(restore.path)}` : '';
     const advice = remedy`continue it: ${{ command: `xcatha-setup${again}` }}; or undo it first: ${undoRun}`;
     throw new Refusal([
-      warning(`an earlier run with other options (${optionsKey(earlier.options)}) was interrupted`, advice),
+      warning(`an earlier run with other options (${canonicalCommandLine(earlier.options)}) was interrupted`, advice),
     ]);
   }
   const context = await preflight(options, earlier, log);
@@ -108,7 +112,7 @@ export async function prepare(options: SetupOptions, planOf: PlanOf, log: Log): 
 }
 
 /** On a host that is set up, `check` says the same. */
-async function hostRemarks(context: SetupContext): Promise<PlanRemarks> {
+async function hostRemarks(context: SetupContext): Promise<WarningsAndNotes> {
   const { isNew, options, node, clusterNodes, directory, attachments, shares, mode } = context;
   if (!isNew || options.restore) return { warnings: [], notes: [] };
   const shared = [...attachments.map(({ path }) => path), ...shares];
@@ -116,12 +120,12 @@ async function hostRemarks(context: SetupContext): Promise<PlanRemarks> {
 }
 
 /** Whether the shared data would come from an xCAT that defines no nodes, which is correct only at a new site. */
-export function takesEmptyXcat({ inventory }: SetupContext): boolean {
+export function hasNoComputeNodes({ inventory }: SetupContext): boolean {
   return inventory?.nodes === 0;
 }
 
 /** This node's journal, if there is one. @throws Refusal when it cannot be read, or has steps that this version does not know. */
-function journalHere(planOf: PlanOf): Journal | undefined {
+function journalHere(planOf: PlanBuilder): Journal | undefined {
   let journal: Journal | undefined;
   try {
     journal = Journal.read();
@@ -132,7 +136,7 @@ function journalHere(planOf: PlanOf): Journal | undefined {
   throw new Refusal(['a set-up by an earlier version of xcatha was interrupted: roll it back with that version']);
 }
 
-function stepsOf({ options }: Journal, planOf: PlanOf): readonly Pick<Step, 'id' | 'name' | 'undo'>[] {
+function stepsOf({ options }: Journal, planOf: PlanBuilder): readonly Pick<Step, 'id' | 'name' | 'undo'>[] {
   return options.retire ? retirementPlan : planOf(options).steps;
 }
 
@@ -153,13 +157,13 @@ function warningsOf(context: SetupContext): Message[] {
   const { ownFileSystem, fileSystem, directory, database, options, address, hostname } = context;
   const { origin, unusedNodes } = context;
   const warnings: Message[] = [];
-  if (takesEmptyXcat(context)) {
+  if (hasNoComputeNodes(context)) {
     const advice = 'if your nodes are defined on another host, run xcatha-setup there first';
     warnings.push(`xCAT on ${context.node} has no nodes defined, and its data will become the shared data: ${advice}`);
   }
   const unsuited = fileSystemProblem(fileSystem, database);
   if (unsuited) warnings.push(`${directory}: ${unsuited.problem}: ${fileSystemAdvice}`);
-  if (context.inventory && lacksAttributes(fileSystem))
+  if (context.inventory && lacksAclSupport(fileSystem))
     warnings.push(
       `${directory} is on ${fileSystem}, which does not preserve ACLs or file capabilities: use other storage if your stateless node images need them`,
     );
@@ -178,14 +182,14 @@ function warningsOf(context: SetupContext): Message[] {
     warnings.push(
       `the local xCAT defines ${unusedNodes} nodes, the data on ${directory} only ${origin.nodes}: the local data stays on this node's disk, unused`,
     );
-  warnings.push(...context.warnings, ...notInTablesWarning(context));
-  const assumed = assumptions();
+  warnings.push(...context.warnings, ...tablesNotUpdatedWarning(context));
+  const assumed = assumedPlatformText();
   if (assumed) warnings.push(assumed);
   return warnings;
 }
 
 /** The steps of an interrupted run, in the order in which they are rolled back; undefined where there is no such run. @throws Refusal. */
-export function unfinishedSteps(planOf: PlanOf): string[] | undefined {
+export function unfinishedSteps(planOf: PlanBuilder): string[] | undefined {
   const journal = journalHere(planOf);
   if (!journal?.unfinished) return undefined;
   const begun = stepsOf(journal, planOf).filter((step) => journal.entry(step.id));
@@ -197,22 +201,22 @@ export function unfinishedSteps(planOf: PlanOf): string[] | undefined {
  * removal may take it away. The last step that counts is "join" on the first node, "register" on the others, and "deactivate" for a
  * restore, whose data a registered group can use from then on. A dry run does this too, since it only records what is already true.
  */
-export async function closeFinishedRun(planOf: PlanOf): Promise<void> {
+export async function closeFinishedRun(planOf: PlanBuilder): Promise<void> {
   const journal = journalHere(planOf);
   if (!journal?.unfinished || !journal.isDone(journal.options.restore ? 'deactivate' : 'join')) return;
   if (journal.mode !== 'create' && !journal.entry('register')) return;
-  if (await isHandedOver(journal)) await journal.complete();
+  if (await isManagedByCluster(journal)) await journal.complete();
 }
 
 /** @throws Refusal where an interrupted run must not be rolled back. */
-export async function requireUndoable(planOf: PlanOf): Promise<void> {
+export async function requireUndoable(planOf: PlanBuilder): Promise<void> {
   const journal = journalHere(planOf);
   const problem = journal?.unfinished ? await rollbackProblem(journal) : undefined;
   if (problem !== undefined) throw new Refusal([problem]);
 }
 
 /** Rolls back an interrupted run. Returns whether there was one. @throws Refusal; SetupFailure. */
-export async function rollBack(planOf: PlanOf, reporter: Reporter): Promise<boolean> {
+export async function rollBack(planOf: PlanBuilder, reporter: Reporter): Promise<boolean> {
   const journal = journalHere(planOf);
   if (!journal?.unfinished) return false;
   await requireUndoable(planOf);

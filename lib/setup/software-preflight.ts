@@ -1,6 +1,6 @@
-import { provisionFor } from '../database/provisions';
+import { provisionerFor } from '../database/provisions';
 import { isProblem, type Message } from '../findings/finding';
-import { databaseTool, driverTool, moduleFacts, requiredTools, rsync, tar, toolFacts } from '../inspection/facts/tools';
+import { databaseTool, dbiDriver, moduleFacts, requiredTools, rsync, tar, toolFacts } from '../inspection/facts/tools';
 import { toolFinding } from '../inspection/rules/host';
 import type { Deadline } from '../ocf/deadline';
 import type { SetupOptions } from '../options';
@@ -18,11 +18,11 @@ export async function softwareProblems(
   const tools = [...requiredTools, rsync, ...(restore?.backup ? [tar] : [])];
   const installed = toolFacts();
   if (database !== 'sqlite') {
-    const driver = driverTool(database, cfgloc?.word);
+    const driver = dbiDriver(database, cfgloc?.word);
     tools.push(databaseTool(database), driver);
     // The tables will be migrated.
     if (cfgloc?.engine === 'sqlite' && !restore?.backup) tools.push(databaseTool('sqlite'));
     Object.assign(installed, await moduleFacts(driver, deadline));
   }
-  return [...(provisionFor(database)?.missing(ip) ?? []), ...[toolFinding(installed, tools, true)].filter(isProblem)];
+  return [...(provisionerFor(database)?.missing(ip) ?? []), ...[toolFinding(installed, tools, true)].filter(isProblem)];
 }

@@ -1,16 +1,16 @@
 import { uptimeSeconds } from '../host/clock';
-import { patientAction } from '../host/standstill';
+import { runningStartOrStop } from '../host/standstill';
 import { recallDelegations } from '../host/storage/delegations';
-import { type SharedStorage, sharedStorage, storageLimitMs, waitsForLeasesOn } from '../host/storage/storage';
+import { isStartingOnNfs4, type SharedStorage, sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { hasStorageStalled } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { clusterGuarantees } from '../pacemaker/fencing/node-state';
+import { clusterConfirms } from '../pacemaker/fencing/node-state';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 import { type Claimant, heartbeatPath, nextHeartbeat, type OwnerRecord, ownerRecordPath, readOwner } from './owner';
-import { type DiskSpace, drawOnReserve, measureSpace } from './reserve';
-import { awaitOwnerStopped, proofOwnerStopped, requireSilentOwnerStopped } from './takeover-proof';
+import { type DiskSpace, measureSpace, releaseReserve } from './reserve';
+import { awaitOwnerStopped, evidenceOwnerStopped, requireOwnerStopped } from './takeover-proof';
 
 // How a node becomes the owner of a shared directory. What the owner does afterwards is in owner.ts.
 
@@ -28,12 +28,12 @@ export async function takeOwnership(
   database: DatabaseEngine = 'sqlite',
 ): Promise<DiskSpace | undefined> {
   // If the storage pauses after the decision, the claim waits and then decides again. A disk that is only slow gets more time.
-  for (let writeMs = storageLimitMs; ; writeMs *= 2) {
+  for (let writeMs = storageTimeoutMs; ; writeMs *= 2) {
     try {
       return await claim(directory, me, { ownerTimeoutMs, writeMs, database }, deadline, log);
     } catch (error) {
       const isLate = error instanceof Failure && ['storage-hung', 'storage-delayed', 'timeout'].includes(error.id);
-      if (!isLate || !patientAction() || hasStorageStalled() || deadline.remaining() < 4 * writeMs) throw error;
+      if (!isLate || !runningStartOrStop() || hasStorageStalled() || deadline.remaining() < 4 * writeMs) throw error;
     }
   }
 }
@@ -45,13 +45,13 @@ async function claim(
   deadline: Deadline,
   log: Log,
 ): Promise<DiskSpace | undefined> {
-  if (waitsForLeasesOn(directory)) await recallOwnerFiles(directory, me, deadline);
+  if (isStartingOnNfs4(directory)) await recallOwnerFiles(directory, me, deadline);
   const found = await readOwner(directory, deadline);
   const former =
     found && !isFree(found, me) ? await awaitFormerOwner(directory, found, me, ownerTimeoutMs, deadline, log) : found;
   // From here on nothing may wait for a pause or a lease to end: the decision to take over would be out of date by then.
   const soon = () => sharedStorage(directory, deadline.within(writeMs));
-  const makeRoom = (isFull: boolean) => drawOnReserve(directory, database, deadline.within(3 * writeMs), log, isFull);
+  const makeRoom = (isFull: boolean) => releaseReserve(directory, database, deadline.within(3 * writeMs), log, isFull);
   let space = await makeRoom(false);
   // The file system's figures may not show that it is full, as under a quota.
   const write = async (path: string, text: string, lastResort?: () => Promise<void>) => {
@@ -100,11 +100,11 @@ async function awaitFormerOwner(
   log: Log,
 ): Promise<OwnerRecord | undefined> {
   const areBothResources = (other: OwnerRecord) => other.byCluster === true && me.byCluster === true;
-  if (await clusterGuarantees(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
+  if (await clusterConfirms(owner.node, areBothResources(owner) ? 'clear' : 'dead', deadline)) {
     // A set-up never requests fencing.
     const proof = await (me.byCluster
       ? awaitOwnerStopped(directory, owner, deadline, log)
-      : proofOwnerStopped(directory, owner, deadline));
+      : evidenceOwnerStopped(directory, owner, deadline));
     if (proof !== undefined) {
       log.info(`taking ${directory} over from ${owner.node}: the cluster reports that it has stopped, and ${proof}`);
       return owner;
@@ -112,7 +112,7 @@ async function awaitFormerOwner(
   }
   const last = await waitForSilence(directory, owner, me, ownerTimeoutMs, deadline, log);
   if (!last || isFree(last, me)) return last;
-  await requireSilentOwnerStopped(directory, last, areBothResources(last), deadline, log);
+  await requireOwnerStopped(directory, last, areBothResources(last), deadline, log);
   log.warning(
     `taking ${directory} over from ${last.node}: its heartbeat has not changed for ${ownerTimeoutMs / 1000} s`,
   );
@@ -166,7 +166,7 @@ async function waitForSilence(
     // Leave enough time to report the failure.
     if (deadline.remaining() < Math.min(3 * pauseMs, silence.remaining())) throw refuse(owner, 'which is alive');
     await silence.sleep(pauseMs);
-    const inTime = Deadline.in(storageLimitMs);
+    const inTime = Deadline.in(storageTimeoutMs);
     const now = await readOwner(directory, deadline);
     if (!now || isFree(now, me)) return now;
     const next = await readSequence(now);

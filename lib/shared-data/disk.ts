@@ -1,31 +1,31 @@
 import { resolve } from 'node:path';
 import { isBelow } from '../host/files/paths';
-import type { Attachment } from '../host/storage/attachment';
+import type { SharedPath } from '../host/storage/attachment';
 import { exclusiveDisk } from '../host/storage/disk-holders';
-import { type Mount, pathBehindLinks, readMounts } from '../host/storage/mounts';
-import { freeDisk } from '../host/storage/unmounting';
+import { type Mount, readMounts, resolveSymlinks } from '../host/storage/mounts';
+import { removeDiskHolders } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
 import { type Cib, descendants, valuesOf } from '../pacemaker/cib';
 import { simulate } from '../pacemaker/scheduler';
-import { attachedBy } from '../xcat/attached';
+import { dataSetOfResource } from '../xcat/attached';
 
 // The Filesystem resource unmounts the disk after this agent's stop, and reports success even if another mount namespace still has it.
 
-/** Lets that unmount free a disk that only one node may mount. @throws Failure `path-busy` as freeDisk. */
-export async function releaseDisk(directory: string, detached: Attachment[], context: ActionContext): Promise<void> {
+/** Lets that unmount free a disk that only one node may mount. @throws Failure `path-busy` as removeDiskHolders. */
+export async function releaseDisk(directory: string, detached: SharedPath[], context: ActionContext): Promise<void> {
   const { deadline, instance, isTrial, log } = context;
   const home = exclusiveDisk(directory);
   if (!home) return;
   const hasResource = async () => mountersOf(home, await queryCib({ deadline: deadline.within(5000) })).length > 0;
   // Without the storage, the directory lies on a local file system such as /var. After a failed start, nothing is on record.
   const isShared =
-    attachedBy(instance)?.attachments.some(({ device }) => device === home.device) ??
-    (home.mountPoint === pathBehindLinks(readMounts(), directory) || (await hasResource().catch(() => false)));
+    dataSetOfResource(instance)?.attachments.some(({ device }) => device === home.device) ??
+    (home.mountPoint === resolveSymlinks(readMounts(), directory) || (await hasResource().catch(() => false)));
   const paths = detached.map(({ path }) => path);
   const stays = async () => isTrial || diskStays(home, context);
-  if (isShared) await freeDisk(paths, stays, { home, deadline: deadline.reserving(4000), say: log.warning });
+  if (isShared) await removeDiskHolders(paths, stays, { home, deadline: deadline.reserving(4000), say: log.warning });
 }
 
 /** The ids of the Filesystem resources whose stop unmounts the disk. */
@@ -33,7 +33,7 @@ function mountersOf({ mountPoint }: Mount, { configuration }: Cib): string[] {
   return descendants(configuration, 'primitive').flatMap((one) => {
     const { directory } = valuesOf(one, 'instance_attributes');
     if (one.attributes.type !== 'Filesystem' || !directory) return [];
-    return isBelow(mountPoint, [resolve(pathBehindLinks(readMounts(), directory))]) ? (one.attributes.id ?? []) : [];
+    return isBelow(mountPoint, [resolve(resolveSymlinks(readMounts(), directory))]) ? (one.attributes.id ?? []) : [];
   });
 }
 

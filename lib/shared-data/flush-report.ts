@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { uptimeSeconds } from '../host/clock';
-import { withFields } from '../host/files/json';
+import { ifValid } from '../host/files/json';
 import { run } from '../host/programs/run';
 import { startInBackground } from '../host/programs/self';
-import { bootId, recall, remember } from '../host/run-state';
+import { bootId, loadState, storeState } from '../host/run-state';
 import { mountOf, readMounts } from '../host/storage/mounts';
-import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { Deadline, waitUntil } from '../ocf/deadline';
 import { messageOf, succeeds } from '../ocf/failure';
 import type { Log } from '../ocf/log';
@@ -56,7 +56,7 @@ export function reportPath(directory: string, node: string): string {
 }
 
 function flushedUpTo(directory: string): number {
-  return Number(recall(nameFor('flushed', directory)) ?? 0);
+  return Number(loadState(nameFor('flushed', directory)) ?? 0);
 }
 
 function ownReport(directory: string): string {
@@ -65,13 +65,13 @@ function ownReport(directory: string): string {
 
 /** The last release or flush, unless this node has claimed the directory since. Earlier releases remembered only the flush. */
 function reportedUpTo(directory: string): number {
-  return Number(recall(nameFor('reported', directory)) ?? flushedUpTo(directory));
+  return Number(loadState(nameFor('reported', directory)) ?? flushedUpTo(directory));
 }
 
 /** After a stop that has released the owner record. Never throws. */
-export async function reportRelease(directory: string, log: Log): Promise<void> {
+export async function publishOwnerRelease(directory: string, log: Log): Promise<void> {
   try {
-    remember(nameFor('reported', directory), uptimeSeconds());
+    storeState(nameFor('reported', directory), uptimeSeconds());
     await publishFlushReport(directory);
   } catch (error) {
     log.warning(`the release of ${directory} could not be reported to the cluster: ${messageOf(error)}`);
@@ -85,11 +85,11 @@ export async function reportRelease(directory: string, log: Log): Promise<void> 
 export async function withdrawFlushReport(directory: string, deadline: Deadline): Promise<void> {
   if (reportedUpTo(directory) === 0) return;
   if (pacemakerRuns()) await setAttribute(nodeAttributes.flushed(directory), `${bootId()}/0`, { deadline });
-  remember(nameFor('reported', directory), 0);
+  storeState(nameFor('reported', directory), 0);
 }
 
 function pendingStop(directory: string): UnreleasedStop | undefined {
-  const stop = withFields<UnreleasedStop>(recall(nameFor('stopped', directory)), { at: 'number', hangs: 'boolean' });
+  const stop = ifValid<UnreleasedStop>(loadState(nameFor('stopped', directory)), { at: 'number', hangs: 'boolean' });
   return stop && stop.at > flushedUpTo(directory) ? stop : undefined;
 }
 
@@ -114,7 +114,7 @@ export async function notePendingWrites(
       hangs: hangs || earlier?.hangs === true,
     };
     if (stop.hangs) await succeeds(setAttribute(nodeAttributes.pendingWrites, '1'));
-    remember(nameFor('stopped', directory), stop);
+    storeState(nameFor('stopped', directory), stop);
     await startInBackground(['written', directory, node]);
   } catch (error) {
     log.warning(`the flush could not be started, so this node will be fenced: ${messageOf(error)}`);
@@ -128,8 +128,8 @@ export async function flushPendingWrites(directory: string, node: string): Promi
   const isLatest = () => pendingStop(directory)?.at === stop.at;
   while (isLatest() && !(await flush(directory, stop))) await Deadline.in(pauseMs).sleep(pauseMs);
   if (!isLatest()) return;
-  remember(nameFor('reported', directory), stop.at);
-  remember(nameFor('flushed', directory), stop.at);
+  storeState(nameFor('reported', directory), stop.at);
+  storeState(nameFor('flushed', directory), stop.at);
   await Promise.all([
     publishFlushReport(directory),
     succeeds(deleteAttribute(nodeAttributes.pendingWrites)),
@@ -152,7 +152,7 @@ async function flush(directory: string, { device }: UnreleasedStop): Promise<boo
 
 /** Returns false where the storage is not mounted. @throws Failure `storage-*`. */
 async function storeReport(directory: string, node: string): Promise<boolean> {
-  const storage = sharedStorage(directory, Deadline.in(2 * storageLimitMs));
+  const storage = sharedStorage(directory, Deadline.in(2 * storageTimeoutMs));
   const [kind] = await storage.kinds([recordsDirectory(directory)]);
   if (kind !== 'directory') return false;
   await storage.write(reportPath(directory, node), ownReport(directory));
@@ -184,6 +184,6 @@ function parseReport(text: string): FlushReport | undefined {
 }
 
 /** Whether another node says that its storage hangs. False proves nothing. */
-export async function reportsHanging(node: string, deadline: Deadline): Promise<boolean> {
+export async function reportsStall(node: string, deadline: Deadline): Promise<boolean> {
   return (await attributeOf(node, nodeAttributes.pendingWrites, deadline)) === '1';
 }

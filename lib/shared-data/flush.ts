@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runChild } from '../host/programs/child';
 import { errorLine } from '../host/programs/error-line';
-import { mountBehindLinks, readMounts } from '../host/storage/mounts';
+import { readMounts, resolveMount } from '../host/storage/mounts';
 import { messageOf } from '../ocf/failure';
-import { attachedSets } from '../xcat/attached';
+import { attachedDataSets } from '../xcat/attached';
 
 // Linux keeps written data in memory for half a minute, and xCAT flushes none of its files. After a power cut they would be missing or
 // empty on the next active node.
@@ -18,11 +18,11 @@ const flushedOnClose = /^(nfs4?|cifs|smb3?|fuse(\..+)?)$/;
 /** The mount points of the attached data's file systems that need flushing. No storage is touched. */
 export function cachingFileSystems(): string[] {
   const mounts = readMounts();
-  const paths = attachedSets().flatMap(({ directory, attachments }) => [
+  const paths = attachedDataSets().flatMap(({ directory, attachments }) => [
     directory,
     ...attachments.map(({ source }) => source),
   ]);
-  const holding = new Set(paths.flatMap((path) => mountBehindLinks(mounts, path) ?? []));
+  const holding = new Set(paths.flatMap((path) => resolveMount(mounts, path) ?? []));
   return [...holding].filter(({ type }) => !flushedOnClose.test(type)).map(({ mountPoint }) => mountPoint);
 }
 
@@ -41,7 +41,7 @@ export async function flushSharedData(): Promise<void> {
 /** The program of xcatha-flush.service. It ends when the data is detached. */
 export async function keepFlushing(say: (line: string) => void): Promise<void> {
   let lastProblem: string | undefined;
-  while (attachedSets().length > 0) {
+  while (attachedDataSets().length > 0) {
     const problem = await flushSharedData().then(() => undefined, messageOf);
     if (problem !== lastProblem)
       say(problem ? `the shared data cannot be flushed: ${problem}` : 'flushing works again');

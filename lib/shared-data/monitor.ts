@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { uptimeSeconds } from '../host/clock';
 import { trimSlash } from '../host/files/paths';
-import { notAttached } from '../host/storage/attachment';
-import { replacementAt } from '../host/storage/replacement';
+import { detachedPaths } from '../host/storage/attachment';
+import { linkReplacementAt } from '../host/storage/replacement';
 import { sharedStorage } from '../host/storage/storage';
-import { endChildStandstill, noteChildStandstill, stuckChild } from '../host/storage/stuck-child';
+import { clearChildStall, recordChildStall, stuckChild } from '../host/storage/stuck-child';
 import type { Outcome } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
-import { type AttachedSet, currentAttachments } from '../xcat/attached';
+import { type AttachedData, currentAttachments } from '../xcat/attached';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 
 // What xcat-shareddata's monitor examines.
@@ -18,8 +18,8 @@ import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 const startingSeconds = 50;
 
 /** Refills the reserve. Returns "degraded" where neither disk nor reserve has room for a takeover. @throws Failure `storage-*`. */
-export async function keepReserve(
-  { directory, since = 0 }: AttachedSet,
+export async function refillReserve(
+  { directory, since = 0 }: AttachedData,
   database: DatabaseEngine,
   deadline: Deadline,
 ): Promise<Outcome | undefined> {
@@ -38,26 +38,28 @@ const writtenLimitMs = 20_000;
 /** Tries to write to the storage, and returns "degraded" if it is full. @throws Failure `storage-*`. */
 export async function probeWrite(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
   const storage = sharedStorage(directory, deadline, writtenLimitMs);
-  return storage.perform({ op: 'probe', directory: recordsDirectory(directory) }).then(() => undefined, fullOutcome);
+  return storage
+    .perform({ op: 'probe', directory: recordsDirectory(directory) })
+    .then(() => undefined, diskFullOutcome);
 }
 
 /**
  * Decides about storage that leaves a request unanswered. No other monitor does, so that one resource's `stall_timeout` applies.
  * @throws Failure `storage-hung` after that time; any `error` but `storage-waits`.
  */
-export async function waitingOutcome(error: unknown, directory: string, deadline: Deadline): Promise<Outcome> {
+export async function stalledStorageOutcome(error: unknown, directory: string, deadline: Deadline): Promise<Outcome> {
   if (!(error instanceof Failure && error.id === 'storage-waits')) throw error;
   const child = stuckChild(directory);
   const drbd = existsSync('/proc/drbd') ? await import('./suspension.js') : undefined;
-  const reason = await drbd?.whyWritesWait(deadline).catch(() => undefined);
-  if (child && reason) endChildStandstill(child.pid);
+  const reason = await drbd?.whyDrbdBlocksWrites(deadline).catch(() => undefined);
+  if (child && reason) clearChildStall(child.pid);
   if (reason) return { code: ReturnCode.degraded, id: 'storage-suspended', reason };
-  if (child && noteChildStandstill(directory, child.pid).isTooLong) throw new Failure('storage-hung', error.message);
+  if (child && recordChildStall(directory, child.pid).isTooLong) throw new Failure('storage-hung', error.message);
   return { code: ReturnCode.degraded, id: error.id, reason: error.message };
 }
 
 /** A full disk is only "degraded": another node would find it full too. Throws any other error. */
-export function fullOutcome(error: unknown): Outcome {
+export function diskFullOutcome(error: unknown): Outcome {
   if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
   return { code: ReturnCode.degraded, id: error.id, reason: error.message };
 }
@@ -67,12 +69,14 @@ export function fullOutcome(error: unknown): Outcome {
  * changes; where there is too much of it, by an administrator.
  * @throws Failure `path-detached`, `path-replaced`.
  */
-export async function pathsOutcome({ directory, attachments }: AttachedSet, depth: number): Promise<Outcome> {
+export async function attachOutcome({ directory, attachments }: AttachedData, depth: number): Promise<Outcome> {
   // A path may have been retired since this monitor began.
-  const detached = notAttached(attachments).filter(({ path }) => currentAttachments().some((one) => one.path === path));
+  const detached = detachedPaths(attachments).filter(({ path }) =>
+    currentAttachments().some((one) => one.path === path),
+  );
   if (detached.length === 0) return { code: ReturnCode.success };
   const paths = detached.map((attachment) => attachment.path).join(', ');
-  const replacements = detached.flatMap((attachment) => replacementAt(attachment) ?? []);
+  const replacements = detached.flatMap((attachment) => linkReplacementAt(attachment) ?? []);
   const isNothingNew = replacements.every(({ size, isGrowing }) => size === 'nothing' && !isGrowing);
   if (replacements.length < detached.length || isNothingNew) {
     throw new Failure('path-detached', `no longer attached to ${directory}: ${paths}`);
@@ -91,8 +95,8 @@ export async function pathsOutcome({ directory, attachments }: AttachedSet, dept
 }
 
 /** "Degraded" where a configured path is still local. */
-export function leftOutOutcome(
-  { attachments, leftOut = [] }: AttachedSet,
+export function stillLocalPathOutcome(
+  { attachments, leftOut = [] }: AttachedData,
   shares: readonly string[] = [],
 ): Outcome | undefined {
   const configured = new Set([...leftOut, ...shares.map(trimSlash)]);

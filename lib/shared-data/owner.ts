@@ -4,10 +4,10 @@ import { jsonValue } from '../host/files/json';
 import { staticHostname } from '../host/names/static-hostname';
 import { bootId } from '../host/run-state';
 import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
-import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { attachedSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached';
 import { recordsDirectory } from '../xcat/layout';
 
 /**
@@ -40,7 +40,7 @@ export function heartbeatPath(directory: string, node: string): string {
 
 export type Claimant = Pick<OwnerRecord, 'node' | 'boot' | 'byCluster' | 'bySetup'>;
 
-export function claimant(node: string): Claimant {
+export function ownerIdOf(node: string): Claimant {
   return { node, boot: bootId() };
 }
 
@@ -48,9 +48,9 @@ export function claimant(node: string): Claimant {
  * The identity under which an action claims the data: the cluster's node name. When run by hand, it is the name under which the data is
  * attached, or else the static host name: the kernel's may already be the virtual one.
  */
-export function claimantFor(node: string | undefined): Claimant {
-  if (node !== undefined) return { ...claimant(node), byCluster: true };
-  return claimant(attachedSet()?.node ?? staticHostname() ?? 'localhost');
+export function actionOwnerId(node: string | undefined): Claimant {
+  if (node !== undefined) return { ...ownerIdOf(node), byCluster: true };
+  return ownerIdOf(usedDataSet()?.node ?? staticHostname() ?? 'localhost');
 }
 
 /** Whether this node owns the data now. @throws Failure `storage-*`. */
@@ -72,7 +72,7 @@ export async function readOwner(directory: string, deadline: Deadline): Promise<
 export async function renewOwnership(directory: string, me: Claimant, deadline: Deadline): Promise<void> {
   // On network storage, closing the file waits until the server has written it, which may queue behind a copy or backup.
   const isFar = isNetworkMount(mountOf(readMounts(), directory));
-  const storage = sharedStorage(directory, deadline, isFar ? 3 * storageLimitMs : storageLimitMs);
+  const storage = sharedStorage(directory, deadline, isFar ? 3 * storageTimeoutMs : storageTimeoutMs);
   const found = await storage.overwrite(heartbeatPath(directory, me.node), nextHeartbeat());
   if (!found) throw ownerLostFailure(directory, me, await readOwner(directory, deadline));
 }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { localAccounts } from '../host/accounts';
-import { mountBehindLinks, readMounts } from '../host/storage/mounts';
+import { readMounts, resolveMount } from '../host/storage/mounts';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import type { Log } from '../ocf/log';
@@ -11,7 +11,7 @@ import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 // hold inodes. A start on a full disk frees only what it needs, since whatever has filled the disk may take that too.
 
 /** Blocks, in bytes, and inodes. */
-export interface Amount {
+export interface BytesAndInodes {
   readonly bytes: number;
   readonly inodes: number;
 }
@@ -21,7 +21,7 @@ export interface DiskSpace {
   readonly type: string;
   readonly sizeBytes: number;
   /** For root. `inodes` is infinite where their number is not fixed. */
-  readonly free: Amount;
+  readonly free: BytesAndInodes;
   /** For other accounts: less than `free` on ext4, which keeps blocks for root. */
   readonly freeUserBytes: number;
   readonly reserveBytes: number;
@@ -32,7 +32,7 @@ export interface DiskSpace {
 const mib = 1024 * 1024;
 const blocksFile = 'blocks';
 /** A segment of PostgreSQL's log, or MariaDB's temporary tablespace and its small files. */
-const serverMinimum: Amount = { bytes: 16 * mib, inodes: 16 };
+const serverMinimum: BytesAndInodes = { bytes: 16 * mib, inodes: 16 };
 /** How many takeovers a full reserve lasts for, if the disk fills up again after each. */
 const takeovers = 12;
 /** With more free space than this, the disk cannot fill between two monitors, so the reserve stays small to spare copies and backups. */
@@ -75,14 +75,14 @@ export async function measureSpace(directory: string, deadline: Deadline): Promi
 }
 
 /** What is freed for one takeover. Leases and DHCP's configuration grow with the site, and so does its disk. */
-export function takeoverNeeds({ sizeBytes }: DiskSpace, database: DatabaseEngine): Amount {
+export function spaceForTakeover({ sizeBytes }: DiskSpace, database: DatabaseEngine): BytesAndInodes {
   const forServices = Math.min(16 * mib, Math.max(mib / 4, Math.floor(sizeBytes / 256)));
   return { bytes: forServices + (database === 'sqlite' ? 0 : 1.5 * serverMinimum.bytes), inodes: 32 };
 }
 
 /** The target size of the reserve. It leaves free what one takeover needs, and at least half of the available space. */
-export function wantedReserve(room: DiskSpace, database: DatabaseEngine): Amount {
-  const needs = takeoverNeeds(room, database);
+export function wantedReserve(room: DiskSpace, database: DatabaseEngine): BytesAndInodes {
+  const needs = spaceForTakeover(room, database);
   const share = (all: number, needed: number) => Math.max(0, Math.min(takeovers * needed, all / 2, all - needed));
   const bytes = room.freeUserBytes + room.reserveBytes;
   const inodes = room.free.inodes + room.reserveFiles.length;
@@ -103,7 +103,7 @@ export function isExhausted({ free, reserveBytes, reserveFiles }: DiskSpace, dat
  * Frees what a takeover lacks. `isFull`: a write has failed, whatever the figures say. Returns the disk space if nothing had to be freed.
  * @throws Failure `storage-hung`.
  */
-export async function drawOnReserve(
+export async function releaseReserve(
   directory: string,
   database: DatabaseEngine,
   deadline: Deadline,
@@ -112,7 +112,7 @@ export async function drawOnReserve(
 ): Promise<DiskSpace | undefined> {
   const room = await measureSpace(directory, deadline);
   if (!room) return undefined;
-  const needs = takeoverNeeds(room, database);
+  const needs = spaceForTakeover(room, database);
   const free = isFull ? { bytes: 0, inodes: 0 } : room.free;
   const bytes = Math.min(room.reserveBytes, Math.max(0, needs.bytes - free.bytes));
   const files = room.reserveFiles.slice(0, Math.max(0, needs.inodes - free.inodes));
@@ -161,9 +161,14 @@ export async function maintainReserve(
  * On ext4, root can fill the disk beyond the point where other accounts get "no space left", by 5 % of its size: far more than the reserve
  * gives back. So the database's group is allowed root's blocks, until the file system is unmounted. @throws Failure `storage-hung`.
  */
-export async function shareRootBlocks(directory: string, account: string, deadline: Deadline, log: Log): Promise<void> {
+export async function grantReservedBlocks(
+  directory: string,
+  account: string,
+  deadline: Deadline,
+  log: Log,
+): Promise<void> {
   const gid = localAccounts().groups[account];
-  const mountPoint = mountBehindLinks(readMounts(), directory)?.mountPoint;
+  const mountPoint = resolveMount(readMounts(), directory)?.mountPoint;
   if (gid === undefined || mountPoint === undefined) return;
   const words = ['mount', '-o', `remount,resgid=${gid}`, mountPoint];
   log.warning(`${directory} is full: ${account} may use the blocks reserved for root (${words.join(' ')})`);
@@ -172,8 +177,8 @@ export async function shareRootBlocks(directory: string, account: string, deadli
 }
 
 /** Whether the space that a database server needs is available only in the blocks that ext4 reserves for root. */
-export function needsRootBlocks(room: DiskSpace, database: DatabaseEngine): boolean {
-  return room.type === ext && room.freeUserBytes < Math.min(room.free.bytes, takeoverNeeds(room, database).bytes);
+export function needsReservedBlocks(room: DiskSpace, database: DatabaseEngine): boolean {
+  return room.type === ext && room.freeUserBytes < Math.min(room.free.bytes, spaceForTakeover(room, database).bytes);
 }
 
 /** `work` runs a program on the storage and returns whether it succeeded; `path` returns the path of a reserve file. */

@@ -1,32 +1,32 @@
 import { uptimeSeconds } from '../host/clock';
 import { isBelow } from '../host/files/paths';
 import { reopenLogs } from '../host/programs/loggers';
-import { attach, detach, withMountDetails } from '../host/storage/attaching';
-import { type AttachMode, type Attachment, notAttached } from '../host/storage/attachment';
-import { finishReplacements } from '../host/storage/copy-in';
+import { attachPath, detachPath, withMountDetails } from '../host/storage/attaching';
+import { type AttachMode, detachedPaths, type SharedPath } from '../host/storage/attachment';
+import { finishInterruptedCopies } from '../host/storage/copy-in';
 import { sharedStorage } from '../host/storage/storage';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
-import { attachedBy, rememberAttached } from '../xcat/attached';
+import { dataSetOfResource, recordAttachedDataSet } from '../xcat/attached';
 import { configurationDirectory, type DatabaseEngine, standardPaths } from '../xcat/layout';
-import { localSet } from '../xcat/records/local-set';
+import { localSetId } from '../xcat/records/local-set';
 import { addToManifest, type Manifest, manifestFile } from '../xcat/records/manifest';
-import { claimantFor } from './owner';
-import { type DiskSpace, maintainReserve, measureSpace, needsRootBlocks, shareRootBlocks } from './reserve';
+import { actionOwnerId } from './owner';
+import { type DiskSpace, grantReservedBlocks, maintainReserve, measureSpace, needsReservedBlocks } from './reserve';
 import { detachPaths } from './stop';
 
 // The steps of xcat-shareddata's start.
 
 /** @throws Failure when the directory is not there, or holds no finished set, another set or another database. */
-export async function requireSet(directory: string, database: string, context: ActionContext): Promise<Manifest> {
+export async function requireDataSet(directory: string, database: string, context: ActionContext): Promise<Manifest> {
   const manifest = await manifestFile(directory).read(context.deadline);
   if (!manifest) {
     const advice = 'is it mounted? If the data is lost, run xcatha-setup restore';
     throw new Failure('no-manifest', `${directory} holds no xCAT data set; ${advice}`);
   }
   refuseUnfinished(manifest, context);
-  const expected = localSet();
+  const expected = localSetId();
   if (expected !== undefined && expected !== manifest.set) {
     throw new Failure('wrong-set', `${directory} holds data set ${manifest.set}, this node was set up for ${expected}`);
   }
@@ -38,7 +38,7 @@ export async function requireSet(directory: string, database: string, context: A
 }
 
 /** For a probe that finds the data attached: Pacemaker would adopt what a killed set-up has left. @throws Failure `no-manifest`. */
-export async function refuseAdoption(directory: string, context: ActionContext): Promise<void> {
+export async function refuseUnfinishedDataSet(directory: string, context: ActionContext): Promise<void> {
   // The rest of the monitor judges the storage.
   const manifest = await manifestFile(directory)
     .read(context.deadline)
@@ -55,7 +55,7 @@ function refuseUnfinished({ unfinishedOn }: Manifest, { node, isTrial }: ActionC
 
 /** The paths that a start attaches, and the configured ones that it leaves local. */
 export interface PathSelection {
-  readonly attachments: readonly Attachment[];
+  readonly attachments: readonly SharedPath[];
   readonly leftOut: readonly string[];
 }
 
@@ -67,15 +67,15 @@ export interface PathSelection {
 export async function selectPaths(
   directory: string,
   manifest: Manifest,
-  configured: readonly Attachment[],
+  configured: readonly SharedPath[],
   deadline: Deadline,
 ): Promise<PathSelection> {
-  await finishReplacements(directory, configured, deadline);
+  await finishInterruptedCopies(directory, configured, deadline);
   const kinds = await sharedStorage(directory, deadline).kinds(configured.map(({ source }) => source));
   const ofSet = [...standardPaths(manifest.database), ...manifest.paths];
   // An additional resource of this agent has no xCAT to keep running, so a missing path fails its start.
   const holdsXcat = configured.some(({ path }) => path === configurationDirectory);
-  const attachments: Attachment[] = [];
+  const attachments: SharedPath[] = [];
   const leftOut: string[] = [];
   const missing: string[] = [];
   configured.forEach((attachment, index) => {
@@ -96,7 +96,7 @@ export async function selectPaths(
 export async function recordAddedPaths(
   directory: string,
   { database, paths }: Manifest,
-  attachments: readonly Attachment[],
+  attachments: readonly SharedPath[],
   { deadline, log }: ActionContext,
 ): Promise<void> {
   const added = attachments
@@ -119,8 +119,8 @@ export async function prepareDiskSpace(
   if (!room) return;
   // Only create the reserve here. The monitor refills an existing one.
   if (room.reserveBytes === 0) await maintainReserve(directory, room, database, deadline);
-  if (serverAccount === undefined || !needsRootBlocks(room, database)) return;
-  await shareRootBlocks(directory, serverAccount, deadline, log);
+  if (serverAccount === undefined || !needsReservedBlocks(room, database)) return;
+  await grantReservedBlocks(directory, serverAccount, deadline, log);
 }
 
 /** Attaches all paths, or none. xcatd and the database keep the files open that they started with, so they are stopped first. */
@@ -132,24 +132,24 @@ export async function attachPaths(
   context: ActionContext,
 ): Promise<void> {
   const { deadline, log } = context;
-  const noted = withMountDetails(attachments, mode, attachedBy(context.instance)?.attachments);
+  const noted = withMountDetails(attachments, mode, dataSetOfResource(context.instance)?.attachments);
   // Where all is attached already, nothing is changed under the running services.
-  const since = notAttached(attachments).length === 0 ? attachedBy(context.instance)?.since : undefined;
-  const set = { node: claimantFor(context.node).node, directory, attachments: noted, leftOut };
-  rememberAttached(context.instance, { ...set, since });
+  const since = detachedPaths(attachments).length === 0 ? dataSetOfResource(context.instance)?.since : undefined;
+  const set = { node: actionOwnerId(context.node).node, directory, attachments: noted, leftOut };
+  recordAttachedDataSet(context.instance, { ...set, since });
   if (since !== undefined) return;
   try {
     if (attachments.some(({ path }) => path === configurationDirectory))
       await stopLocalDaemons(deadline.reserving(10_000));
     for (const attachment of attachments) {
-      await attach(attachment, mode, deadline, log.warning);
+      await attachPath(attachment, mode, deadline, log.warning);
       log.info(`attached ${attachment.path} to ${attachment.source} (${attachment.by ?? mode})`);
     }
     await reopenLogs(
       attachments.map(({ path }) => path),
       deadline,
     );
-    rememberAttached(context.instance, { ...set, since: uptimeSeconds() });
+    recordAttachedDataSet(context.instance, { ...set, since: uptimeSeconds() });
   } catch (error) {
     await detachPaths(attachments, deadline, log);
     throw error;
@@ -157,21 +157,21 @@ export async function attachPaths(
 }
 
 /** Attaches one more path of the site for a resource that is started on this node. @throws Failure `bind`; Error where it is not started. */
-export async function attachAnother(resource: string, attachment: Attachment, deadline: Deadline): Promise<void> {
+export async function attachCustomPath(resource: string, attachment: SharedPath, deadline: Deadline): Promise<void> {
   const started = () => {
-    const set = attachedBy(resource);
+    const set = dataSetOfResource(resource);
     if (set?.since === undefined) throw new Error(`${resource} is no longer started on this node`);
     return set;
   };
   if (started().attachments.some(({ path }) => path === attachment.path)) return;
   const [adding = attachment] = withMountDetails([attachment], 'bind');
-  rememberAttached(resource, { ...started(), adding });
-  await attach(adding, 'bind', deadline);
+  recordAttachedDataSet(resource, { ...started(), adding });
+  await attachPath(adding, 'bind', deadline);
   try {
     const set = started();
-    rememberAttached(resource, { ...set, attachments: [...set.attachments, adding], adding: undefined });
+    recordAttachedDataSet(resource, { ...set, attachments: [...set.attachments, adding], adding: undefined });
   } catch (error) {
-    await detach(adding, deadline);
+    await detachPath(adding, deadline);
     throw error;
   }
 }

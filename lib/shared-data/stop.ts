@@ -1,32 +1,32 @@
 import { pauseLoggers, resumeLoggers } from '../host/programs/loggers';
-import { detach } from '../host/storage/attaching';
-import { type Attachment, attachmentState } from '../host/storage/attachment';
-import { adoptReplacement } from '../host/storage/copy-in';
-import { replacementAt } from '../host/storage/replacement';
+import { detachPath } from '../host/storage/attaching';
+import { attachmentState, type SharedPath } from '../host/storage/attachment';
+import { copyReplacedLink } from '../host/storage/copy-in';
+import { linkReplacementAt } from '../host/storage/replacement';
 import type { ActionContext } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { pacemakerRuns } from '../pacemaker/installation';
-import { type AttachedSet, attachedBy, rememberAttached } from '../xcat/attached';
+import { type AttachedData, dataSetOfResource, recordAttachedDataSet } from '../xcat/attached';
 import type { DatabaseEngine } from '../xcat/layout';
-import { hasPendingWrites, notePendingWrites, reportRelease } from './flush-report';
-import { claimantFor, releaseOwnership, requireOwnership } from './owner';
-import { drawOnReserve } from './reserve';
+import { hasPendingWrites, notePendingWrites, publishOwnerRelease } from './flush-report';
+import { actionOwnerId, releaseOwnership, requireOwnership } from './owner';
+import { releaseReserve } from './reserve';
 
 // The steps of xcat-shareddata's stop.
 
 /** Copies content that has replaced links into the shared data, for the next node. The stop goes on where that fails. */
 export async function importNewerContent(
-  { directory, attachments }: AttachedSet,
+  { directory, attachments }: AttachedData,
   context: ActionContext,
 ): Promise<void> {
   const { deadline, log } = context;
-  for (const attachment of attachments.filter((one) => replacementAt(one)?.size === 'little')) {
+  for (const attachment of attachments.filter((one) => linkReplacementAt(one)?.size === 'little')) {
     try {
-      await requireOwnership(directory, claimantFor(context.node), deadline);
+      await requireOwnership(directory, actionOwnerId(context.node), deadline);
       // Half of the time is left for the rest of the stop.
-      await adoptReplacement(attachment, directory, deadline.within(deadline.remaining() / 2));
+      await copyReplacedLink(attachment, directory, deadline.within(deadline.remaining() / 2));
       log.warning(`${attachment.path} had newer content than the shared data; it has been copied there`);
     } catch (error) {
       const problem = `could not be copied into the shared data: ${messageOf(error)}`;
@@ -36,41 +36,41 @@ export async function importNewerContent(
 }
 
 /** Detaches all paths, also when one of them fails. @throws the first failure. */
-export async function detachPaths(attachments: readonly Attachment[], deadline: Deadline, log: Log): Promise<void> {
+export async function detachPaths(attachments: readonly SharedPath[], deadline: Deadline, log: Log): Promise<void> {
   const failures: unknown[] = [];
   const attached = attachments.filter((attachment) => attachmentState(attachment) === 'attached');
   const places = attached.flatMap(({ path, source }) => [path, source]);
   const warn = (error: unknown) => log.warning(`system logger: ${messageOf(error)}`);
   await pauseLoggers(places, deadline).catch(warn);
   for (const attachment of [...attachments].reverse()) {
-    await detach(attachment, deadline, log.warning).catch((error: unknown) => failures.push(error));
+    await detachPath(attachment, deadline, log.warning).catch((error: unknown) => failures.push(error));
   }
   await resumeLoggers(deadline).catch(warn);
   if (failures.length > 0) throw failures[0];
 }
 
 /** Detaches one path of the site from a resource that keeps running. @throws Failure `path-busy`. */
-export async function detachOne(
+export async function detachCustomPath(
   resource: string,
   path: string,
   deadline: Deadline,
   warn: Log['warning'],
 ): Promise<void> {
-  const set = attachedBy(resource);
+  const set = dataSetOfResource(resource);
   const leaving = [...(set?.attachments ?? []), set?.adding].find((one) => one?.path === path);
   if (!set || !leaving) return;
-  rememberAttached(resource, {
+  recordAttachedDataSet(resource, {
     ...set,
     attachments: set.attachments.filter((one) => one !== leaving),
     adding: leaving,
   });
-  await detach(leaving, deadline, warn);
-  const now = attachedBy(resource);
-  if (now) rememberAttached(resource, { ...now, adding: undefined });
+  await detachPath(leaving, deadline, warn);
+  const now = dataSetOfResource(resource);
+  if (now) recordAttachedDataSet(resource, { ...now, adding: undefined });
 }
 
 /** @throws Failure `path-busy`. */
-export function requireDetached(attachments: readonly Attachment[]): void {
+export function requireDetached(attachments: readonly SharedPath[]): void {
   const left = attachments.filter((attachment) => attachmentState(attachment) === 'attached').map(({ path }) => path);
   if (left.length > 0) throw new Failure('path-busy', `still attached to the shared directory: ${left.join(', ')}`);
 }
@@ -82,7 +82,7 @@ export function requireDetached(attachments: readonly Attachment[]): void {
 export async function release(
   directory: string,
   database: DatabaseEngine,
-  known: AttachedSet | undefined,
+  known: AttachedData | undefined,
   context: ActionContext,
 ): Promise<void> {
   const { node, deadline, log } = context;
@@ -92,9 +92,9 @@ export async function release(
   try {
     if (!(hasPendingWrites(directory) && isInCluster())) {
       // The next node may have an earlier release, which does not know the reserve.
-      if (known) await drawOnReserve(directory, database, deadline, log);
-      const isReleased = await releaseOwnership(directory, claimantFor(node), deadline);
-      if (isReleased && isInCluster()) await reportRelease(directory, log);
+      if (known) await releaseReserve(directory, database, deadline, log);
+      const isReleased = await releaseOwnership(directory, actionOwnerId(node), deadline);
+      if (isReleased && isInCluster()) await publishOwnerRelease(directory, log);
       if (isReleased || !known) return;
     }
   } catch (error) {

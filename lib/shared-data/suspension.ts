@@ -8,7 +8,7 @@ import type { Deadline } from '../ocf/deadline';
 const stalledSeconds = 3;
 
 /** Looks for a promoted resource that is suspended, or whose peer is stalled or lost while writes wait for it. */
-export async function whyWritesWait(deadline: Deadline, states = drbdStates): Promise<string | undefined> {
+export async function whyDrbdBlocksWrites(deadline: Deadline, states = drbdStates): Promise<string | undefined> {
   const patience = deadline.reserving(1000);
   let waiting: readonly DrbdState[] = [];
   for (let seconds = 0; ; seconds++) {

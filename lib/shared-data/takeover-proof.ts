@@ -1,15 +1,15 @@
-import { recall, remember } from '../host/run-state';
+import { loadState, storeState } from '../host/run-state';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { attempt, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
-import { fenceIfForgotten } from '../pacemaker/fencing/forgotten-node';
+import { fenceIfStateIsLost } from '../pacemaker/fencing/forgotten-node';
 import { lastFenced } from '../pacemaker/fencing/history';
 import { isFencingAllowed, stateIfKnown } from '../pacemaker/fencing/node-state';
 import { requestFencing, withdrawFencingRequest } from '../pacemaker/fencing/terminate';
 import { pacemakerRuns } from '../pacemaker/installation';
 import { recordsDirectory } from '../xcat/layout';
-import { flushReportsOf, reportsHanging } from './flush-report';
+import { flushReportsOf, reportsStall } from './flush-report';
 import { heartbeatPath, type OwnerRecord, ownerRecordPath } from './owner';
 
 // Taking the data over from an owner that has not released it, and may still have writes in its kernel (flush-report.ts). This needs proof
@@ -26,7 +26,7 @@ const reportingMs = 5000;
 const clockSlackSeconds = 60;
 
 /** Why the owner can no longer write; undefined where that is not known. @throws Failure `storage-*`. */
-export async function proofOwnerStopped(
+export async function evidenceOwnerStopped(
   directory: string,
   owner: OwnerRecord,
   deadline: Deadline,
@@ -36,7 +36,7 @@ export async function proofOwnerStopped(
     lastFenced(owner.node, deadline),
   ]);
   // The record may be a stale copy, which does not show a claim since the reboot.
-  if (current && current.boot !== owner.boot && !(await reportsHanging(owner.node, deadline))) return 'it has rebooted';
+  if (current && current.boot !== owner.boot && !(await reportsStall(owner.node, deadline))) return 'it has rebooted';
   const hasFlushed = [current, stored].some((one) => one?.boot === owner.boot && one.upTo > (owner.since ?? 0));
   if (hasFlushed) return 'it has flushed its writes';
   if (await wasFencedByStart(directory, owner, deadline)) return 'this node has fenced it';
@@ -59,7 +59,7 @@ async function tracesOf(directory: string, { node, boot, claim }: OwnerRecord, d
 /** On a full /run, the fencing history remains as proof. @throws Failure `storage-*`. */
 async function rememberFencing(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<void> {
   const traces = await tracesOf(directory, owner, deadline);
-  attempt(() => remember(fencedName(directory), traces));
+  attempt(() => storeState(fencedName(directory), traces));
 }
 
 /**
@@ -67,9 +67,9 @@ async function rememberFencing(directory: string, owner: OwnerRecord, deadline: 
  * that has shown a sign of life since. @throws Failure `storage-*`.
  */
 async function wasFencedByStart(directory: string, owner: OwnerRecord, deadline: Deadline): Promise<boolean> {
-  const fenced = recall(fencedName(directory));
+  const fenced = loadState(fencedName(directory));
   if (fenced === undefined || fenced !== (await tracesOf(directory, owner, deadline))) return false;
-  return !(await reportsHanging(owner.node, deadline));
+  return !(await reportsStall(owner.node, deadline));
 }
 
 /**
@@ -109,7 +109,7 @@ export async function awaitOwnerStopped(
   let wasAway = false;
   let hasAskedFencer = false;
   do {
-    const proof = await proofOwnerStopped(directory, owner, deadline);
+    const proof = await evidenceOwnerStopped(directory, owner, deadline);
     if (proof !== undefined) {
       await withdrawFencingRequest();
       return proof;
@@ -121,12 +121,12 @@ export async function awaitOwnerStopped(
     if (!peer?.isMember) {
       wasAway = true;
       if (!hasAskedFencer && whileHanging.passed() && state && isFencingAllowed(state, node)) {
-        const answer = await fenceIfForgotten(node, whileFencing, announce);
+        const answer = await fenceIfStateIsLost(node, whileFencing, announce);
         hasAskedFencer = answer !== undefined;
         // This start may still fail, as on read-only storage. The next one must not reboot a node that is booting.
         if (answer === 'fenced') await rememberFencing(directory, owner, deadline);
       }
-    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsHanging(node, deadline)))) {
+    } else if (whileSilent.passed() || (whileHanging.passed() && (await reportsStall(node, deadline)))) {
       if (state?.maintenanceMode || !(await requestFencing(peer.id, deadline))) break;
       log.warning(`requested fencing of ${node}: it has neither released ${directory} nor flushed its writes`);
       throw refusal('; Pacemaker has been asked to fence it before the next start');
@@ -143,7 +143,7 @@ export async function awaitOwnerStopped(
  * silence is enough only if it cannot be fenced. `mayFence`: the cluster runs both that owner and this start. @throws Failure `owned`,
  * `storage-*`.
  */
-export async function requireSilentOwnerStopped(
+export async function requireOwnerStopped(
   directory: string,
   owner: OwnerRecord,
   mayFence: boolean,
@@ -155,7 +155,7 @@ export async function requireSilentOwnerStopped(
   const state = await stateIfKnown(deadline);
   if (mayFence && (!state || (state.fencingEnabled && state.nodes.some(({ name }) => name === node)))) {
     await awaitOwnerStopped(directory, owner, deadline, log);
-  } else if (await reportsHanging(node, deadline)) {
+  } else if (await reportsStall(node, deadline)) {
     throw new Failure('owned', `${node} may still write to the shared data: repair its storage, or reboot it`);
   }
 }

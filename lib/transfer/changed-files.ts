@@ -1,6 +1,6 @@
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { pruning } from '../host/files/find';
+import { pruneArguments } from '../host/files/find';
 import { failureText, run, runOk } from '../host/programs/run';
 import { pseudoPathsIn } from '../host/storage/submounts';
 import { Failure } from '../ocf/failure';
@@ -10,7 +10,7 @@ import { Failure } from '../ocf/failure';
 // All of this works on files, so that memory use does not grow with their number.
 
 /** Long enough to visit every file. */
-export const walkMs = 24 * 3600 * 1000;
+export const walkTimeoutMs = 24 * 3600 * 1000;
 /** A file that has changed this recently may change again without getting a new time. */
 const recentSeconds = 2;
 
@@ -33,7 +33,7 @@ export function hasListing(copy: string): boolean {
 export async function listChanges(original: string, copy: string, isLast: boolean, stop: AbortSignal): Promise<string> {
   const { found, sorted, changed, names } = workFiles(copy);
   removeWorkFiles(copy);
-  const into = (outputFile: string) => ({ outputFile, stop, timeoutMs: walkMs });
+  const into = (outputFile: string) => ({ outputFile, stop, timeoutMs: walkTimeoutMs });
   const search = await run('find', findArguments(original), into(found));
   if (search.code !== 0 && (isLast || search.code !== 1)) throw new Failure('command-failed', failureText(search));
   await runOk('sort', ['-z', '--buffer-size=16M', `--temporary-directory=${dirname(copy)}`, found], into(sorted));
@@ -44,7 +44,7 @@ export async function listChanges(original: string, copy: string, isLast: boolea
 
 function findArguments(directory: string): string[] {
   const now = Date.now();
-  const pseudo = pruning(pseudoPathsIn(directory).map((path) => directory + path));
+  const pseudo = pruneArguments(pseudoPathsIn(directory).map((path) => directory + path));
   // The entry of a recent file matches no later one. Without the slash, rsync would take a name such as #old for a comment.
   const recent = ['-newerct', `@${Math.floor(now / 1000) - recentSeconds}`, '-printf', `recent ${now} /%P\\0`];
   const entry = ['(', ...recent, '-o', '-printf', '%i %C@ /%P\\0', ')'];
@@ -52,7 +52,7 @@ function findArguments(directory: string): string[] {
 }
 
 /** Records that the copy has no outdated version of the files that listChanges has named. Throws system errors. */
-export function acceptChanges(copy: string): void {
+export function commitListing(copy: string): void {
   renameSync(workFiles(copy).sorted, listingOf(copy));
   removeWorkFiles(copy);
 }

@@ -4,10 +4,10 @@ import { Readable } from 'node:stream';
 import { parentsOf } from '../host/files/paths';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
-import type { Attachment } from '../host/storage/attachment';
+import type { SharedPath } from '../host/storage/attachment';
 import { bytesText, type TreeSize, treeSize } from '../host/storage/directory';
-import { reachablePath, runIn, type Tree } from '../host/storage/local-tree';
-import { lacksAttributes, type Mount, mountOf, pathBehindLinks, readMounts } from '../host/storage/mounts';
+import { type FileTree, reachablePath, runInTree } from '../host/storage/local-tree';
+import { lacksAclSupport, type Mount, mountOf, readMounts, resolveSymlinks } from '../host/storage/mounts';
 import { sharedStorage } from '../host/storage/storage';
 import {
   literalPattern,
@@ -21,7 +21,7 @@ import { Deadline, waitUntil } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import type { StepIo, StepRun } from '../runner/step';
 import { recordsDirectory } from '../xcat/layout';
-import { acceptChanges, dropListing, hasListing, listChanges } from './changed-files';
+import { commitListing, dropListing, hasListing, listChanges } from './changed-files';
 
 type CopyIo = Pick<StepIo, 'progress' | 'stop'>;
 
@@ -50,7 +50,7 @@ const attributeFlags = ['-AX', '--filter=-x security.selinux', '--filter=-x syst
  * lacks them, because rsync would fail on the file capabilities in compute node images.
  */
 export function rsyncFlagsFor(place: string, mounts = readMounts()): string[] {
-  return lacksAttributes(mountOf(mounts, place)?.type) ? rsyncFlags : [...rsyncFlags, ...attributeFlags];
+  return lacksAclSupport(mountOf(mounts, place)?.type) ? rsyncFlags : [...rsyncFlags, ...attributeFlags];
 }
 
 /**
@@ -74,21 +74,21 @@ function untouchedRules(path: string): string[] {
 
 /** Returns the lines of a plan that say what a copy does with the mounts inside `tree`. */
 export function mountsPlan(tree: string, mounts: readonly Mount[] = readMounts()): string[] {
-  const top = pathBehindLinks(mounts, tree);
+  const top = resolveSymlinks(mounts, tree);
   const pseudo = pseudoMountsBelow(top, mounts);
   const copied = outermost(mountsBelow(mounts, top)).filter((mount) => !pseudo.includes(mount));
   return [
-    ...pseudo.map(leftOutText),
+    ...pseudo.map(skippedMountText),
     ...copied.map((mount) => `copy the content of ${mountText(mount)} too: unmount it first if that is not wanted`),
   ];
 }
 
 /** rsync's source and target, for a plan. */
-export function operands(from: string, to: string): string {
+export function rsyncPaths(from: string, to: string): string {
   return isFile(from) ? `${from} ${to}` : `${from}/ ${to}/`;
 }
 
-export function leftOutText(mount: Mount): string {
+export function skippedMountText(mount: Mount): string {
   return `skip ${mountText(mount)}: a pseudo file system is mounted there`;
 }
 
@@ -101,7 +101,7 @@ export function incomingDirectory(directory: string, node: string): string {
 }
 
 /** The copy of a local path in a node's staging directory. */
-export function incomingCopy(path: string, directory: string, node: string): Copy {
+export function stagedCopy(path: string, directory: string, node: string): Copy {
   return { from: path, to: join(incomingDirectory(directory, node), path) };
 }
 
@@ -140,8 +140,8 @@ export async function preCopy(copies: readonly Copy[], { progress, stop }: CopyI
 }
 
 /** Makes the first copy of local paths, in this node's staging directory. @throws as preCopy. */
-export function preCopyIn(local: readonly Attachment[], work: StepRun): Promise<void> {
-  const copies = local.map(({ path }) => incomingCopy(path, work.context.directory, work.context.node));
+export function preCopyToStaging(local: readonly SharedPath[], work: StepRun): Promise<void> {
+  const copies = local.map(({ path }) => stagedCopy(path, work.context.directory, work.context.node));
   return preCopy(copies, work);
 }
 
@@ -183,7 +183,7 @@ async function refreshChanged(copy: Copy, io: CopyIo, isLast: boolean): Promise<
     requireCopied(result, isLast);
     if (result.code === incomplete) return;
   }
-  acceptChanges(to);
+  commitListing(to);
 }
 
 /** rsync's exit codes when some files could not be copied, and when some have vanished. */
@@ -224,14 +224,14 @@ async function verify(from: string, args: readonly string[], io: CopyIo): Promis
  * Copies entries of a tree, directories without their content. The names are latin1, with a leading slash. A tree that is a single file is
  * written in place, since `to` may be mounted. @throws Failure `command-failed`.
  */
-export async function copyNames(from: Tree, names: readonly string[], to: string): Promise<void> {
+export async function copyEntries(from: FileTree, names: readonly string[], to: string): Promise<void> {
   if (names.length === 0) return;
   const selection = isFile(reachablePath(from))
     ? ['--inplace', '--no-sparse', from.path, to]
     : ['--from0', '--files-from=-', '--ignore-missing-args', `${from.path}/`, `${to}/`];
   const input = Readable.from([Buffer.from(names.join('\0'), 'latin1')]);
   const args = [...flagsBetween(from.path, to), '--checksum', '--modify-window=-1', ...selection];
-  requireCopied(await runIn(from, 'rsync', args, { input, timeoutMs: copyMs }), true);
+  requireCopied(await runInTree(from, 'rsync', args, { input, timeoutMs: copyMs }), true);
 }
 
 /** Returns the rsync flags that both file systems support. Either path may be the one in the shared directory. */
@@ -276,8 +276,8 @@ export async function mirrorTree(mirror: Mirror, keepIn: string, io: CopyIo): Pr
 }
 
 /** Asks rsync how much `mirrorTree` would write into `tree`. @throws Failure `command-failed`. */
-export async function mirrorSize(mirror: Mirror, tree: Tree): Promise<TreeSize> {
-  const result = await runIn(tree, 'rsync', ['--dry-run', '--stats', ...inPlaceArguments(mirror)], {
+export async function mirrorSize(mirror: Mirror, tree: FileTree): Promise<TreeSize> {
+  const result = await runInTree(tree, 'rsync', ['--dry-run', '--stats', ...inPlaceArguments(mirror)], {
     timeoutMs: copyMs,
   });
   requireCopied(result, false);
@@ -317,7 +317,7 @@ export async function removeEmptyParents(path: string, directory: string): Promi
 }
 
 /** Removes a staging directory after its copies have been moved into place. */
-export async function removeIncoming(paths: readonly string[], place: string): Promise<void> {
+export async function removeStagingDirectory(paths: readonly string[], place: string): Promise<void> {
   for (const path of paths) {
     dropListing(join(place, path));
     await removeEmptyParents(path, place);

@@ -1,5 +1,5 @@
 import type { RemovalContext } from '../runner/step';
-import { copiedBackFile, manifestFile } from '../xcat/records/manifest';
+import { manifestFile, removedManifestFile } from '../xcat/records/manifest';
 import { nodeRecordFile } from '../xcat/records/node-record';
 import { existsOnStorage, moveTree, removeRecord } from './copy';
 
@@ -9,7 +9,7 @@ export async function leaveSharedDirectory(context: RemovalContext): Promise<boo
   if (context.withoutStorage) return false;
   await removeRecord(nodeRecordFile(directory, node).path);
   const ends = takesData && manifest !== undefined && (await existsOnStorage(directory, manifestFile(directory).path));
-  if (ends) await moveTree(manifestFile(directory).path, copiedBackFile(directory).path);
+  if (ends) await moveTree(manifestFile(directory).path, removedManifestFile(directory).path);
   if (takesData) await hold.release();
   return ends;
 }

@@ -1,31 +1,31 @@
 import { existsSync, renameSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { syncDirectory } from '../host/files/atomic-file';
-import { freeName } from '../host/files/paths';
-import { type Attachment, hasOwnFileSystem } from '../host/storage/attachment';
-import { localSubmounts, type Submount, type Tree, visibleTree } from '../host/storage/local-tree';
+import { unusedPath } from '../host/files/paths';
+import { hasOwnFileSystem, type SharedPath } from '../host/storage/attachment';
+import { type FileTree, fileTreeAt, localSubmounts, type Submount } from '../host/storage/local-tree';
 import { readMounts } from '../host/storage/mounts';
 import { isPseudo } from '../host/storage/submounts';
 import type { StepIo } from '../runner/step';
-import { databaseEngines, isServerPath } from '../xcat/layout';
-import { forgetListings, isListed } from '../xcat/records/listings';
+import { databaseEngines, isDatabaseServerPath } from '../xcat/layout';
+import { forgetListings, hasListing } from '../xcat/records/listings';
 import { dropListing } from './changed-files';
 import { type Copy, flushStorage, isFile, type Mirror, mirrorTree } from './copy';
-import { intoLocal, mergeLateChanges } from './switch/late-changes';
-import { awaitWriters, otherWriters, patienceMs, requireNoWriters, writersText } from './switch/writers';
+import { localMergeTarget, mergeNewChanges } from './switch/late-changes';
+import { awaitWriters, listWriters, requireNoWriters, writersText, writerWaitMs } from './switch/writers';
 
 // Brings shared data back to this node's own disk, for a removal and the retirement of a share.
 
 /** Where a path's copy is staged until it is complete, and where the old local directory is kept afterwards. */
 export const stagingPath = (path: string) => `${path}.xcatha-incoming`;
-export const formerPath = (path: string) => `${path}.xcatha-before`;
+export const backupPath = (path: string) => `${path}.xcatha-before`;
 
-export function stagedCopy({ path, source }: Attachment): Copy {
+export function stagedCopy({ path, source }: SharedPath): Copy {
   return { from: source, to: stagingPath(path) };
 }
 
 /** The copies of those paths that are not updated in place. */
-export function stagedCopies(attachments: readonly Attachment[]): Copy[] {
+export function stagedCopies(attachments: readonly SharedPath[]): Copy[] {
   return attachments.filter((one) => !isUpdatedInPlace(one)).map(stagedCopy);
 }
 
@@ -34,13 +34,13 @@ export function stagedCopies(attachments: readonly Attachment[]): Copy[] {
  * sets.
  */
 export function replacedFilesDirectory(path: string, set: string): string {
-  return `${basename(formerPath(path))}-${set.slice(0, 8)}`;
+  return `${basename(backupPath(path))}-${set.slice(0, 8)}`;
 }
 
 /** Swaps the copy into place with two renames, and returns where the old content went. If a run was killed between them, `path` is missing. */
 function swap(path: string): string | undefined {
   dropListing(stagingPath(path));
-  const former = existsSync(path) && existsSync(stagingPath(path)) ? freeName(formerPath(path)) : undefined;
+  const former = existsSync(path) && existsSync(stagingPath(path)) ? unusedPath(backupPath(path)) : undefined;
   if (former !== undefined) renameSync(path, former);
   if (!existsSync(path)) renameSync(stagingPath(path), path);
   syncDirectory(dirname(path));
@@ -50,18 +50,18 @@ function swap(path: string): string | undefined {
 /** Puts the staged copy in place, with what was written to either side since it was listed. */
 export async function swapIntoPlace(path: string, source: string | undefined, io: StepIo): Promise<void> {
   const former = swap(path);
-  if (source !== undefined) await mergeLateChanges(source, visibleTree(source), intoLocal(path, io.warn));
-  if (former !== undefined && !isFile(former) && isListed(path)) {
+  if (source !== undefined) await mergeNewChanges(source, fileTreeAt(source), localMergeTarget(path, io.warn));
+  if (former !== undefined && !isFile(former) && hasListing(path)) {
     // The old content has been visible since the path was detached.
-    const staying = await awaitWriters(() => otherWriters([former]), patienceMs.outage, io);
-    await mergeLateChanges(path, visibleTree(former), { ...intoLocal(path, io.warn), isOutdated: true });
+    const staying = await awaitWriters(() => listWriters([former]), writerWaitMs.outage, io);
+    await mergeNewChanges(path, fileTreeAt(former), { ...localMergeTarget(path, io.warn), isOutdated: true });
     if (staying.length > 0) io.warn(`${writersText(staying)}: after it exits, copy what it wrote to ${path}`);
   }
   forgetListings([path, source ?? path]);
 }
 
 /** A mount point cannot be renamed, and a directory would take the mounts inside it along. */
-export function isUpdatedInPlace(attachment: Attachment, mounts = readMounts()): boolean {
+export function isUpdatedInPlace(attachment: SharedPath, mounts = readMounts()): boolean {
   return hasOwnFileSystem(attachment, mounts) || localSubmounts(attachment, mounts).some((mount) => !isPseudo(mount));
 }
 
@@ -70,11 +70,11 @@ export function isUpdatedInPlace(attachment: Attachment, mounts = readMounts()):
  * files from one moment, wherever they are.
  */
 function isWritten(mount: Submount, path: string): boolean {
-  return mount.isOwnDisk || (!isPseudo(mount) && databaseEngines.some((engine) => isServerPath(path, engine)));
+  return mount.isOwnDisk || (!isPseudo(mount) && databaseEngines.some((engine) => isDatabaseServerPath(path, engine)));
 }
 
 /** The copies that update a path's local `tree`: one for each file system that is written to. */
-export function inPlaceCopies({ path, source }: Attachment, tree: Tree): Mirror[] {
+export function inPlaceCopies({ path, source }: SharedPath, tree: FileTree): Mirror[] {
   const disks = tree.mounts.filter((mount) => isWritten(mount, path) && existsSync(source + mount.name));
   return ['', ...disks.map(({ name }) => name)].map((top) => ({
     from: source + top,
@@ -84,7 +84,7 @@ export function inPlaceCopies({ path, source }: Attachment, tree: Tree): Mirror[
 }
 
 /** The warnings of a plan about the mounts that are not written to. `keptIn` is where the shared copy will be. */
-export function untouchedMountWarnings(attachment: Attachment, keptIn = attachment.source): string[] {
+export function skippedMountWarnings(attachment: SharedPath, keptIn = attachment.source): string[] {
   const { path } = attachment;
   return localSubmounts(attachment)
     .filter((mount) => !isPseudo(mount) && !isWritten(mount, path))
@@ -95,13 +95,17 @@ export function untouchedMountWarnings(attachment: Attachment, keptIn = attachme
 }
 
 /** Updates the local content of a detached path. What was written there since it was listed goes into the source first, and so stays. */
-export async function updateInPlace(attachment: Attachment, set: string, io: StepIo): Promise<void> {
+export async function updateInPlace(attachment: SharedPath, set: string, io: StepIo): Promise<void> {
   const { path, source } = attachment;
-  if (isListed(path))
-    await requireNoWriters(() => otherWriters([path]).filter(({ link }) => link !== 'cwd'), patienceMs.outage, io);
-  await mergeLateChanges(path, visibleTree(path), { ...intoLocal(path, io.warn), target: source, isOutdated: true });
+  if (hasListing(path))
+    await requireNoWriters(() => listWriters([path]).filter(({ link }) => link !== 'cwd'), writerWaitMs.outage, io);
+  await mergeNewChanges(path, fileTreeAt(path), {
+    ...localMergeTarget(path, io.warn),
+    target: source,
+    isOutdated: true,
+  });
   forgetListings([path, source]);
-  for (const copy of inPlaceCopies(attachment, visibleTree(path))) {
+  for (const copy of inPlaceCopies(attachment, fileTreeAt(path))) {
     const progress = (text: string) => io.progress(`${copy.to}: ${text}`);
     await mirrorTree(copy, replacedFilesDirectory(path, set), { ...io, progress });
     await flushStorage(copy.to);

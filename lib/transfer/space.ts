@@ -1,12 +1,12 @@
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { isThere } from '../host/files/paths';
-import { type Attachment, asidePath } from '../host/storage/attachment';
+import { entryExists } from '../host/files/paths';
+import { originalPath, type SharedPath } from '../host/storage/attachment';
 import { bytesText, freeSpace, type TreeSize, treeSize } from '../host/storage/directory';
 import { reachablePath, withLocalTree } from '../host/storage/local-tree';
 import { Deadline } from '../ocf/deadline';
 import type { SetupContext } from '../runner/step';
-import { walkMs } from './changed-files';
+import { walkTimeoutMs } from './changed-files';
 import { incomingDirectory, mirrorSize } from './copy';
 import { inPlaceCopies, isUpdatedInPlace, stagingPath } from './local-copy';
 
@@ -16,13 +16,13 @@ export const reserveBytes = 64 * 1024 * 1024;
 const zeroSize: TreeSize = { bytes: 0, inodes: 0 };
 
 /** The size of the data to copy. Where a link has replaced a path, its local original is beside it. */
-export async function localSize(attachments: readonly Attachment[]): Promise<TreeSize> {
-  return totalSize(attachments.map(({ path }) => (isThere(path) ? path : asidePath(path))));
+export async function localSize(attachments: readonly SharedPath[]): Promise<TreeSize> {
+  return totalSize(attachments.map(({ path }) => (entryExists(path) ? path : originalPath(path))));
 }
 
 /** A path that cannot be measured counts as empty. */
 export async function totalSize(paths: readonly string[]): Promise<TreeSize> {
-  const deadline = Deadline.in(walkMs);
+  const deadline = Deadline.in(walkTimeoutMs);
   let { bytes, inodes } = zeroSize;
   for (const path of paths) {
     const size = await treeSize(path, deadline).catch(() => zeroSize);
@@ -41,7 +41,7 @@ const filesPerSecond = 10_000;
 const bytesPerSecond = 100 * 1024 * 1024;
 
 /** Estimates for a plan how long a stop lasts that takes `otherSeconds` besides the last pass over data of this size. */
-export function outageText(otherSeconds: number, size = zeroSize, checksum = false): string {
+export function outageEstimateText(otherSeconds: number, size = zeroSize, checksum = false): string {
   const seconds = otherSeconds + size.inodes / filesPerSecond + (checksum ? size.bytes / bytesPerSecond : 0);
   return seconds < 90 ? `about ${Math.max(1, Math.round(seconds / 5)) * 5} s` : `about ${Math.round(seconds / 60)} min`;
 }
@@ -50,7 +50,7 @@ export async function spaceProblem(
   { directory, node, expectedSpace }: SetupContext,
   size: TreeSize,
 ): Promise<string | undefined> {
-  const free = expectedSpace ?? (await freeSpace(directory, Deadline.in(walkMs)));
+  const free = expectedSpace ?? (await freeSpace(directory, Deadline.in(walkTimeoutMs)));
   const there = await totalSize([incomingDirectory(directory, node)]);
   const needed = size.bytes + Math.ceil(size.bytes / 20) + reserveBytes - there.bytes;
   if (free.bytes < needed) {
@@ -71,7 +71,7 @@ interface Demand extends TreeSize {
 }
 
 /** Says why this node's disks cannot take the shared data of these paths beside their old content, which is kept. */
-export async function localSpaceProblem(toCopy: readonly Attachment[]): Promise<string | undefined> {
+export async function localSpaceProblem(toCopy: readonly SharedPath[]): Promise<string | undefined> {
   const needed = new Map<number, TreeSize>();
   for (const attachment of toCopy) {
     const demands = isUpdatedInPlace(attachment) ? await inPlaceDemands(attachment) : [await stagingDemand(attachment)];
@@ -89,15 +89,15 @@ export async function localSpaceProblem(toCopy: readonly Attachment[]): Promise<
   return undefined;
 }
 
-async function stagingDemand({ path, source }: Attachment): Promise<Demand> {
+async function stagingDemand({ path, source }: SharedPath): Promise<Demand> {
   // The first copy, or a run that was killed, has copied a part of it.
   const there = await totalSize([stagingPath(path)]);
-  const all = await treeSize(source, Deadline.in(walkMs));
+  const all = await treeSize(source, Deadline.in(walkTimeoutMs));
   const rest = { bytes: Math.max(0, all.bytes - there.bytes), inodes: Math.max(0, all.inodes - there.inodes) };
   return { ...rest, ...diskAt(dirname(path)), place: dirname(path), advice: ': free some space' };
 }
 
-function inPlaceDemands(attachment: Attachment): Promise<Demand[]> {
+function inPlaceDemands(attachment: SharedPath): Promise<Demand[]> {
   const advice =
     ' beside the old files, which are kept: enlarge it, or delete old files there while this node is passive';
   return withLocalTree(attachment, async (tree) => {

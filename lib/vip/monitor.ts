@@ -1,7 +1,7 @@
 import { uptimeSeconds } from '../host/clock';
-import { currentHostname, isHostnameFixed } from '../host/names/hostname';
-import { isInPlace, missingSettingText } from '../host/names/name-service';
-import { heldAddresses, isHeldAndUp, placesText } from '../host/network/addresses';
+import { currentHostname, isHostnamePinned } from '../host/names/hostname';
+import { isApplied, missingSettingText } from '../host/names/name-service';
+import { addressesText, isOnActiveInterface, nicAddresses } from '../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
 import type { ActionContext, Outcome } from '../ocf/agent';
 import type { ReasonId } from '../ocf/exit-reasons';
@@ -34,8 +34,8 @@ export async function addressProblem(
   checkLink: boolean,
   { deadline, isProbe }: ActionContext,
 ): Promise<Outcome | undefined> {
-  if (isHeldAndUp(ip, nic, prefix)) return undefined;
-  const places = (await heldAddresses(deadline)).filter((address) => address.ip === ip);
+  if (isOnActiveInterface(ip, nic, prefix)) return undefined;
+  const places = (await nicAddresses(deadline)).filter((address) => address.ip === ip);
   const [held] = places;
   const notRunning = (id: ReasonId, reason: string): Outcome =>
     isProbe ? { code: ReturnCode.notRunning } : { code: ReturnCode.notRunning, id, reason };
@@ -54,7 +54,7 @@ export async function addressProblem(
         `another host has claimed ${ip} on ${held.nic} (duplicate address detection failed)`,
       );
     const expected = `expected only /${prefix ?? held.prefix} on ${nic ?? held.nic}`;
-    throw new Failure('vip-elsewhere', `${placesText(places)}, ${expected}`);
+    throw new Failure('vip-elsewhere', `${addressesText(places)}, ${expected}`);
   }
   if (!checkLink || linkState(held.nic) === 'up') return undefined;
   return notRunning('link-down', `interface ${held.nic} of ${ip} has no link; check its cable and switch`);
@@ -77,14 +77,14 @@ export async function addressConflict(
 }
 
 /** Changes of the name files or of the host name: reported as degraded, not as a failure. */
-export function nameDrift(state: VipState, { instance }: ActionContext): Outcome | undefined {
+export function changedNamesOutcome(state: VipState, { instance }: ActionContext): Outcome | undefined {
   const code = ReturnCode.degraded;
   const current = currentHostname();
-  const isAccepted = () => hostnamesOf(vipState.all(instance)).includes(current) || isHostnameFixed();
+  const isAccepted = () => hostnamesOf(vipState.all(instance)).includes(current) || isHostnamePinned();
   if (state.hostname !== undefined && current !== state.hostname && !isAccepted()) {
     return { code, id: 'names-drift', reason: `the host name is ${current}, expected ${state.hostname}` };
   }
-  const lost = nameSettingsOf(state).find((setting) => !isInPlace(setting));
+  const lost = nameSettingsOf(state).find((setting) => !isApplied(setting));
   if (!lost) return undefined;
   if (lost.keeper === undefined) return { code, id: 'names-drift', reason: missingSettingText(lost) };
   return { code, id: 'resolver-foreign', reason: missingSettingText(lost) };

@@ -9,7 +9,7 @@ import { hostnamesOf, nameSettingsOf, type VipState } from './state';
  * Keeps systemd-networkd and NetworkManager from undoing what these addresses have set; `states` are all that stay on this node.
  * The addresses work without it, so a failure is only logged.
  */
-export async function restrainNetworkManagers(
+export async function protectFromNetworkManagers(
   states: readonly VipState[],
   { deadline, log }: ActionContext,
 ): Promise<void> {

@@ -10,7 +10,7 @@ import type { VipState } from './state';
 // A failure here is only logged; clients are then refused.
 
 /** For the next hold_time, makes clients of these addresses wait instead of being refused when a service does not listen. */
-export async function holdClients(states: readonly VipState[], context: ActionContext): Promise<void> {
+export async function dropPortRefusals(states: readonly VipState[], context: ActionContext): Promise<void> {
   await Promise.all(states.map((state) => suppressRefusals(state, context)));
 }
 
@@ -79,7 +79,7 @@ export async function correctUdpReplies(ip: string, { deadline, log }: ActionCon
     );
 }
 
-/** Removes the rules of holdClients and correctUdpReplies, if there are any. A failure is only logged. */
+/** Removes the rules of dropPortRefusals and correctUdpReplies, if there are any. A failure is only logged. */
 export async function removeRules(ip: string, { deadline, log }: ActionContext): Promise<void> {
   const remove = (table: string) =>
     removeTable(table, deadline).catch((error: unknown) =>

@@ -1,15 +1,15 @@
 import { uptimeSeconds } from '../host/clock';
-import { currentHostname, hostnameNeededBy, setTemporaryHostname, withNamesLock } from '../host/names/hostname';
+import { currentHostname, setTemporaryHostname, whatPinsHostname, withNamesLock } from '../host/names/hostname';
 import { applyNameSettings, hostnameOf } from '../host/names/name-service';
-import { hideFromResolved } from '../host/names/resolved';
-import { type HeldAddress, heldAddresses } from '../host/network/addresses';
-import { addressPlacement, claimAddress } from '../host/network/claim';
+import { addResolvedDropIn } from '../host/names/resolved';
+import { type NicAddress, nicAddresses } from '../host/network/addresses';
+import { claimAddress, resolveInterface } from '../host/network/claim';
 import { kernelNic, linkState } from '../host/network/interfaces';
-import { announceInBackground } from '../host/network/neighbours';
+import { startAddressAnnouncer } from '../host/network/neighbours';
 import type { ActionContext } from '../ocf/agent';
 import { waitUntil } from '../ocf/deadline';
 import { Failure, messageOf } from '../ocf/failure';
-import { restrainNetworkManagers } from './network-managers';
+import { protectFromNetworkManagers } from './network-managers';
 import { hostnamesOf, isNameserver, nameSettingsOf, type VipState, vipState } from './state';
 
 /** The parameters of xcat-vip that a start needs. */
@@ -30,18 +30,18 @@ interface Options {
 /** The address to bring up, and those that the node has already. */
 interface AddressPlan {
   readonly state: VipState;
-  readonly held: readonly HeldAddress[];
+  readonly held: readonly NicAddress[];
 }
 
-/** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as addressPlacement and hostnameOf. */
+/** Chooses the interface, prefix and host name, and records them. @throws Failure `link-down`, or as resolveInterface and hostnameOf. */
 export async function planAddress(ip: string, options: Options, context: ActionContext): Promise<AddressPlan> {
   const nic = options.nic === undefined ? undefined : await kernelNic(options.nic, context.deadline);
-  let held = await heldAddresses(context.deadline);
-  const address = addressPlacement(ip, nic, options.cidr_netmask, held);
+  let held = await nicAddresses(context.deadline);
+  const address = resolveInterface(ip, nic, options.cidr_netmask, held);
   const hostname = options.set_hostname ? hostnameOf(ip, options.hostname) : undefined;
   if (options.check_link && linkState(address.nic) !== 'up') {
     await awaitLink(address.nic, context);
-    held = await heldAddresses(context.deadline);
+    held = await nicAddresses(context.deadline);
   }
   const state = {
     address,
@@ -73,7 +73,7 @@ export async function bringUpAddress(
   const added = await claimAddress(address, held, options.conflict_check, deadline);
   if (added && options.conflict_check) vipState.remember(instance, { ...state, askedAt: uptimeSeconds() });
   if (added) log.info(`added ${address.ip}/${address.prefix} to ${address.nic}`);
-  await announceInBackground(address, options.announce_count, options.announce_interval).catch((error: unknown) =>
+  await startAddressAnnouncer(address, options.announce_count, options.announce_interval).catch((error: unknown) =>
     log.warning(`${address.ip} could not be announced to the network: ${messageOf(error)}`),
   );
 }
@@ -83,10 +83,10 @@ export function applyNames(state: VipState, context: ActionContext): Promise<voi
   const { instance, deadline, log } = context;
   return withNamesLock(deadline, async () => {
     const others = vipState.all(instance);
-    await restrainNetworkManagers([...others, state], context);
+    await protectFromNetworkManagers([...others, state], context);
     if (isNameserver(state)) {
       const virtual = [...others, state].map(({ address }) => address.ip);
-      await hideFromResolved(virtual, deadline).catch((error: unknown) =>
+      await addResolvedDropIn(virtual, deadline).catch((error: unknown) =>
         log.warning(`systemd-resolved was not reconfigured: ${messageOf(error)}`),
       );
     }
@@ -95,7 +95,7 @@ export function applyNames(state: VipState, context: ActionContext): Promise<voi
     for (const text of names.left) log.warning(text);
     // The node keeps the name that another address has given it.
     if (state.hostname === undefined || hostnamesOf(others).includes(currentHostname())) return;
-    const needed = hostnameNeededBy();
+    const needed = whatPinsHostname();
     if (needed) log.info(`the host name stays ${currentHostname()}: ${needed} needs it`);
     else await setTemporaryHostname(state.hostname, deadline);
   });

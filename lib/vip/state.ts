@@ -1,13 +1,13 @@
 import { shortName } from '../host/names/hosts-file';
 import { type NameSetting, nameSettings } from '../host/names/name-service';
 import { resolvFile } from '../host/names/resolver';
-import type { HeldAddress } from '../host/network/addresses';
+import type { NicAddress } from '../host/network/addresses';
 import { familyOf } from '../host/network/ip-address';
-import { ResourceMemory } from '../host/run-state';
+import { PerResourceState } from '../host/run-state';
 
 /** What the start of a virtual address chose and did, for later actions until the next boot. */
 export interface VipState {
-  readonly address: HeldAddress;
+  readonly address: NicAddress;
   /** The parameter nic as it was given: an alternative name of the interface, perhaps. */
   readonly asked?: string | undefined;
   readonly hostname: string | undefined;
@@ -21,7 +21,7 @@ export interface VipState {
   readonly holdMs?: number;
 }
 
-export const vipState = new ResourceMemory<VipState>('vip', 'xcat-vip', { address: 'object' });
+export const vipState = new PerResourceState<VipState>('vip', 'xcat-vip', { address: 'object' });
 
 /**
  * Returns the name resolution settings of an address. Earlier addresses of the same family, above all the main one, take precedence: their
@@ -47,6 +47,6 @@ export function hostnamesOf(states: readonly VipState[]): string[] {
 }
 
 /** The virtual addresses that are started on this node, site.master first. */
-export function virtualAddressesHere(): HeldAddress[] {
+export function virtualAddressesHere(): NicAddress[] {
   return vipState.all().map(({ address }) => address);
 }

@@ -1,11 +1,11 @@
 import { restoreHostname, withNamesLock } from '../host/names/hostname';
 import { undoNameEdits } from '../host/names/name-service';
-import { releaseResolved, removeResolvedServer } from '../host/names/resolved';
-import { heldAddresses, removeAddress } from '../host/network/addresses';
-import { cutConnections } from '../host/network/neighbours';
+import { removeResolvedDropIn, removeResolvedServer } from '../host/names/resolved';
+import { nicAddresses, removeAddress } from '../host/network/addresses';
+import { resetTcpConnections } from '../host/network/neighbours';
 import type { ActionContext } from '../ocf/agent';
 import { Failure, messageOf } from '../ocf/failure';
-import { restrainNetworkManagers } from './network-managers';
+import { protectFromNetworkManagers } from './network-managers';
 import { hostnamesOf, isNameserver, nameSettingsOf, vipState } from './state';
 
 /** Restores the node's own names, except for the entries of its other virtual addresses. A failure is only logged. */
@@ -17,14 +17,14 @@ export function restoreNames(ip: string, hostname: string | undefined, context: 
     await restoreHostname(hostname, deadline, hostnamesOf(others)).catch(warn);
     await removeResolvedServer(ip, deadline).catch(warn);
     await undoNameEdits(others.flatMap(nameSettingsOf)).catch(warn);
-    if (!others.some(isNameserver)) await releaseResolved(deadline).catch(warn);
-    await restrainNetworkManagers(others, context);
+    if (!others.some(isNameserver)) await removeResolvedDropIn(deadline).catch(warn);
+    await protectFromNetworkManagers(others, context);
   });
 }
 
 /** Call it while the address is still there, so that the reset packets come from it. */
 export async function resetConnections(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  const { cut, left } = await cutConnections(ip, deadline);
+  const { cut, left } = await resetTcpConnections(ip, deadline);
   if (cut > 0) log.info(`connections at ${ip} that were cut: ${cut}`);
   if (left > 0)
     log.warning(`connections at ${ip} that were not cut: ${left}; the kernel may lack CONFIG_INET_DIAG_DESTROY`);
@@ -32,7 +32,7 @@ export async function resetConnections(ip: string, { deadline, log }: ActionCont
 
 /** Removes the address from every interface, and verifies that it is gone. @throws Failure `vip-stays`. */
 export async function takeDownAddress(ip: string, { deadline, log }: ActionContext): Promise<void> {
-  const places = async () => (await heldAddresses(deadline)).filter((address) => address.ip === ip);
+  const places = async () => (await nicAddresses(deadline)).filter((address) => address.ip === ip);
   let error: string | undefined;
   for (const address of await places()) {
     log.info(`removing ${ip}/${address.prefix} from ${address.nic}`);

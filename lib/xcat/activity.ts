@@ -1,14 +1,14 @@
 import { hasUnixClients } from '../host/network/ports';
 import {
   allProcesses,
+  cpuAndIo,
   findProcesses,
   mappedFiles,
   programName,
-  sleepCount,
-  withoutChildren,
-  workDone,
+  topLevelPids,
+  voluntarySwitches,
 } from '../host/programs/processes';
-import { type Activity, sustainedWork } from './await-answer';
+import { type Activity, busyProcessDetector } from './await-answer';
 import { engineOf } from './cfgloc';
 import { databaseServers, serverEngines } from './database-servers';
 
@@ -19,13 +19,17 @@ const mainTitle = 'xcatd: SSL listener';
 
 /** The main process of each xcatd. Its children have the same title until their handshake is complete. */
 export function mainProcesses(): number[] {
-  return withoutChildren(findProcesses((words) => words.startsWith(mainTitle)));
+  return topLevelPids(findProcesses((words) => words.startsWith(mainTitle)));
 }
 
 /** Returns a function that samples xcatd while our client `command` waits. */
 export function xcatdActivity(command: string): () => Activity {
   // While all slots are taken, the main process looks for a free one ten times a second. Otherwise it sleeps until a client connects.
-  const [isComputing, isPolling, isStarved] = [sustainedWork(workDone), sustainedWork(sleepCount), sustainedWork()];
+  const [isComputing, isPolling, isStarved] = [
+    busyProcessDetector(cpuAndIo),
+    busyProcessDetector(voluntarySwitches),
+    busyProcessDetector(),
+  ];
   let requests: number[] = [];
   return () => {
     const [main, workers] = [mainProcesses(), findProcesses((words) => words.startsWith('xcatd: DB Access'))];
@@ -35,7 +39,7 @@ export function xcatdActivity(command: string): () => Activity {
     // While a database call is outstanding, no request advances without the database process. That has no housekeeping: all its work counts.
     if (hasUnixClients(workers)) {
       const isWorking = isComputing([...workers, ...serverProcesses(workers)]);
-      return { progress: `${pids} ${workers.map(workDone)}`, isWorking, backlog: `${backlog}, in a database call` };
+      return { progress: `${pids} ${workers.map(cpuAndIo)}`, isWorking, backlog: `${backlog}, in a database call` };
     }
     const onItsWay = findProcesses((words) => words.startsWith(mainTitle) || words.includes(command));
     const signs = [

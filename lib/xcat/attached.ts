@@ -1,40 +1,40 @@
 import { isBelow } from '../host/files/paths';
 import { processStartTime } from '../host/programs/processes';
-import { bootId, ResourceMemory } from '../host/run-state';
-import { patientAction } from '../host/standstill';
-import { type Attachment, notAttached } from '../host/storage/attachment';
-import { replacementAt } from '../host/storage/replacement';
-import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { bootId, PerResourceState } from '../host/run-state';
+import { runningStartOrStop } from '../host/standstill';
+import { detachedPaths, type SharedPath } from '../host/storage/attachment';
+import { linkReplacementAt } from '../host/storage/replacement';
+import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { stuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure, succeeds } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { configurationDirectory } from './layout';
-import { localSet } from './records/local-set';
+import { localSetId } from './records/local-set';
 
-const memory = new ResourceMemory<AttachedSet>('shareddata', 'xcat-shareddata', {
+const memory = new PerResourceState<AttachedData>('shareddata', 'xcat-shareddata', {
   boot: 'string',
   directory: 'string',
   attachments: 'list',
 });
 
 /** What a resource of xcat-shareddata attached on this node since this boot; written before the first path is touched. */
-export interface AttachedSet {
+export interface AttachedData {
   readonly boot: string;
   /** The name under which this node has claimed the data. Earlier releases did not record it. */
   readonly node?: string | undefined;
   readonly directory: string;
-  readonly attachments: readonly Attachment[];
+  readonly attachments: readonly SharedPath[];
   /** When all paths were attached, in seconds after boot; undefined until then, or if an earlier release attached them. */
   readonly since?: number | undefined;
   /** Configured paths that stay local, because their data has never been copied to the shared directory. */
   readonly leftOut?: readonly string[] | undefined;
   /** A path that xcatha-setup is just adding or retiring: not monitored, but detached by a stop. */
-  readonly adding?: Attachment | undefined;
+  readonly adding?: SharedPath | undefined;
 }
 
 /** Records what a resource is about to attach, or with `since`, that it has attached all of it. Throws system errors. */
-export function rememberAttached(resource: string, set: Omit<AttachedSet, 'boot'>): void {
+export function recordAttachedDataSet(resource: string, set: Omit<AttachedData, 'boot'>): void {
   memory.remember(resource, { boot: bootId(), ...set });
 }
 
@@ -42,35 +42,35 @@ export function rememberAttached(resource: string, set: Omit<AttachedSet, 'boot'
  * Whether a process started before the shared data was attached here. If so, it may still have this node's local files open, wherever the
  * paths lead now (docs/xcat.md, section 4). False if the time of attaching is not known.
  */
-export function predatesSharedData(pid: number): boolean {
-  const since = attachedSet()?.since;
+export function startedBeforeAttach(pid: number): boolean {
+  const since = usedDataSet()?.since;
   return since !== undefined && (processStartTime(pid) ?? Number.POSITIVE_INFINITY) <= since;
 }
 
 /** What a resource attached here since this boot: links that outlived a reboot are not "running" and give undefined. */
-export function attachedBy(resource: string): AttachedSet | undefined {
+export function dataSetOfResource(resource: string): AttachedData | undefined {
   const set = memory.recall(resource);
   return set?.boot === bootId() ? set : undefined;
 }
 
-export function forgetAttached(resource: string): void {
+export function clearAttachedDataSet(resource: string): void {
   memory.forget(resource);
 }
 
 /** The sets that resources have attached here since boot, except that of the resource `exceptFor`. */
-export function attachedSets(exceptFor?: string): AttachedSet[] {
+export function attachedDataSets(exceptFor?: string): AttachedData[] {
   return memory.all(exceptFor).filter((set) => set.boot === bootId());
 }
 
 /** The set that xCAT uses: if several are attached, the one with its configuration directory. */
-export function attachedSet(): AttachedSet | undefined {
-  const sets = attachedSets();
-  const holds = ({ attachments }: AttachedSet) => attachments.some(({ path }) => path === configurationDirectory);
+export function usedDataSet(): AttachedData | undefined {
+  const sets = attachedDataSets();
+  const holds = ({ attachments }: AttachedData) => attachments.some(({ path }) => path === configurationDirectory);
   return sets.find(holds) ?? sets[0];
 }
 
-export function currentAttachments(): Attachment[] {
-  return attachedSets().flatMap(({ attachments }) => attachments);
+export function currentAttachments(): SharedPath[] {
+  return attachedDataSets().flatMap(({ attachments }) => attachments);
 }
 
 /**
@@ -79,14 +79,14 @@ export function currentAttachments(): Attachment[] {
  * @throws Failure `data-not-attached`.
  */
 export function requireSharedData(log: Log): void {
-  const set = attachedSet();
-  if (!set && localSet() === undefined) {
+  const set = usedDataSet();
+  if (!set && localSetId() === undefined) {
     log.warning(`this node was not set up by xcatha-setup: using ${configurationDirectory} as it is`);
     return;
   }
   // Newer content that has replaced another path waits for a restart of xcat-shareddata, and does not affect the tables.
-  const isMissed = (one: Attachment) => one.path === configurationDirectory || replacementAt(one) === undefined;
-  const detached = set ? notAttached(set.attachments).filter(isMissed) : [{ path: configurationDirectory }];
+  const isMissed = (one: SharedPath) => one.path === configurationDirectory || linkReplacementAt(one) === undefined;
+  const detached = set ? detachedPaths(set.attachments).filter(isMissed) : [{ path: configurationDirectory }];
   if (detached.length === 0) return;
   const what = detached.map(({ path }) => path).join(', ');
   throw new Failure('data-not-attached', `${what} on this node is not the shared data; start xcat-shareddata first`);
@@ -101,29 +101,29 @@ export function requireOnSharedData(path: string): void {
 }
 
 /** The names under which programs may know a path: its own, and its location on the shared directory. */
-export function namesOfPath(path: string): string[] {
+export function pathAliases(path: string): string[] {
   const attachment = currentAttachments().find((candidate) => isBelow(path, [candidate.path]));
   return attachment ? [path, `${attachment.source}${path.slice(attachment.path.length)}`] : [path];
 }
 
 /** All attached paths and their places on the shared directory. */
-export function attachedPlaces(): string[] {
+export function attachedPathsAndSources(): string[] {
   return currentAttachments().flatMap(({ path, source }) => [path, source]);
 }
 
 /** Whether a request of any action still waits for the shared storage. That explains a daemon's standstill, and xcat-shareddata times it. */
-export function isStorageWaiting(): boolean {
-  return attachedSets().some(({ directory }) => stuckChild(directory) !== undefined);
+export function hasPendingStorageRequest(): boolean {
+  return attachedDataSets().some(({ directory }) => stuckChild(directory) !== undefined);
 }
 
 /** What a stop needs after it has waited for the storage in vain, ms. */
 const stoppingMs = 40_000;
 
 /** Whether every attached shared directory answers; true if none is attached. A stop waits out a pause. */
-export async function sharedStorageAnswers(): Promise<boolean> {
-  const left = patientAction()?.deadline.remaining() ?? 0;
-  const deadline = Deadline.in(Math.max(storageLimitMs, left - stoppingMs));
+export async function isStorageResponsive(): Promise<boolean> {
+  const left = runningStartOrStop()?.deadline.remaining() ?? 0;
+  const deadline = Deadline.in(Math.max(storageTimeoutMs, left - stoppingMs));
   return succeeds(
-    Promise.all(attachedSets().map(({ directory }) => sharedStorage(directory, deadline).kinds([directory]))),
+    Promise.all(attachedDataSets().map(({ directory }) => sharedStorage(directory, deadline).kinds([directory]))),
   );
 }

@@ -1,9 +1,9 @@
-import { hasThreadIn } from '../host/programs/processes';
-import { endStandstill, measuredLoad, noteStandstill, runningAction } from '../host/standstill';
+import { anyThreadIs } from '../host/programs/processes';
+import { clearStall, measuredLoad, recordStall, runningAction } from '../host/standstill';
 import { Deadline, raceTimeout } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
-import { isStorageWaiting } from './attached';
+import { hasPendingStorageRequest } from './attached';
 
 // How xcatd and every other service is waited for (docs/design.md, rule 28).
 
@@ -45,14 +45,14 @@ export async function awaitAnswer<T>(
     const inTime = Deadline.in(2 * sampleMs);
     const result = await raceTimeout(answer, deadline.limit(sampleMs), pending);
     if (result !== pending) {
-      endStandstill(name);
+      clearStall(name);
       return result;
     }
     // A late sample means that this process has stalled too. The daemon then gets some more in which to answer, or to be seen at work.
     quietSamples = inTime.passed() ? 0 : quietSamples + 1;
     const { progress, isWorking, backlog } = sample();
-    if (isWorking || isStorageWaiting()) endStandstill(name);
-    const { seconds, isTooLong } = noteStandstill(name, progress);
+    if (isWorking || hasPendingStorageRequest()) clearStall(name);
+    const { seconds, isTooLong } = recordStall(name, progress);
     const isQuiet = quietSamples > sustainedSamples + 1;
     const isHung = isQuiet && isTooLong;
     const isPointless = isQuiet && !runningAction() && seconds >= commandSeconds;
@@ -70,11 +70,11 @@ export async function awaitAnswer<T>(
 }
 
 /** Returns a function for each sample, which tells whether one of the processes keeps being runnable, or keeps raising its `counter`. */
-export function sustainedWork(counter: (pid: number) => number = () => 0): (pids: readonly number[]) => boolean {
+export function busyProcessDetector(counter: (pid: number) => number = () => 0): (pids: readonly number[]) => boolean {
   let known = new Map<number, { readonly count: number; readonly samples: number }>();
   const sample = (pid: number) => {
     const [before, count] = [known.get(pid), counter(pid)];
-    const hasWorked = before && (count !== before.count || hasThreadIn(pid, 'R'));
+    const hasWorked = before && (count !== before.count || anyThreadIs(pid, 'R'));
     return [pid, { count, samples: hasWorked ? before.samples + 1 : 0 }] as const;
   };
   return (pids) => {

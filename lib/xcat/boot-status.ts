@@ -18,7 +18,7 @@ export interface StuckNode {
 }
 
 /** Statuses that end within minutes, and in which a reset interrupts only firmware or the initrd. */
-export const shortStatuses = ['powering-on', 'netbooting'];
+export const earlyBootStatuses = ['powering-on', 'netbooting'];
 /** Statuses in which an installer, a postscript or a firmware update may be running. */
 const longStatuses = ['installing', 'installed', 'booting', 'postbooting', 'discovering', 'configuring'];
 /** A node that had its status for this long when the outage began was already stuck. */
@@ -42,7 +42,7 @@ export function stuckNodes(
   return nodelist.filter(isEnabled).flatMap(({ node: name = '', status = '', statustime = '' }) => {
     const isLong = longStatuses.includes(status);
     // A status without a time was set by hand, and says nothing of a boot.
-    if (statustime === '' || !(isLong || shortStatuses.includes(status))) return [];
+    if (statustime === '' || !(isLong || earlyBootStatuses.includes(status))) return [];
     const reading = clockReading(statustime);
     const unclear = [{ name, status, mayBeWorking: true }];
     if (Number.isNaN(reading)) return unclear;

@@ -15,7 +15,7 @@ export interface CertificateFacts {
 }
 
 /** The files that a request needs: xcatd and root each present their credential, and verify the other's with the CA certificate beside it. */
-export function handshakeFiles(configDirectory = configurationDirectory) {
+export function tlsFiles(configDirectory = configurationDirectory) {
   return [
     [join(configDirectory, 'cert/server-cred.pem'), join(configDirectory, 'cert/ca.pem')],
     ['/root/.xcat/client-cred.pem', '/root/.xcat/ca.pem'],
@@ -33,7 +33,7 @@ export async function certificateFacts(
 ): Promise<CertificateFacts[]> {
   const storage = sharedStorage(directory ?? configurationDirectory, deadline);
   const found: { readonly file: string; readonly certificate: X509Certificate }[] = [];
-  for (const file of [join(configDirectory, 'cert/server-cert.pem'), ...handshakeFiles(configDirectory).flat()]) {
+  for (const file of [join(configDirectory, 'cert/server-cert.pem'), ...tlsFiles(configDirectory).flat()]) {
     const certificate = certificateIn(file, await storage.read(join(directory ?? '/', file)));
     if (certificate) found.push({ file, certificate });
   }

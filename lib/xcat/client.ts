@@ -1,13 +1,13 @@
 import { trimSlash } from '../host/files/paths';
-import { listenersAmong } from '../host/network/ports';
+import { listenersOfPids } from '../host/network/ports';
 import { type CommandResult, failureCause, failureText, type RunOptions, run } from '../host/programs/run';
-import { sharedStorage, storageLimitMs } from '../host/storage/storage';
+import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { rememberStuckChild } from '../host/storage/stuck-child';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { knownName } from '../ocf/secrets';
+import { exemptFromMasking } from '../ocf/secrets';
 import { mainProcesses, xcatdActivity } from './activity';
-import { attachedSet } from './attached';
+import { usedDataSet } from './attached';
 import { awaitAnswer } from './await-answer';
 
 const commandLimitMs = 15_000;
@@ -18,9 +18,9 @@ const commandLimitMs = 15_000;
  * a command that gets stuck later is recorded as the child that waits for it. @throws Failure `storage-*`.
  */
 export async function xcat(command: string, args: readonly string[], options: RunOptions): Promise<CommandResult> {
-  const directory = attachedSet()?.directory;
+  const directory = usedDataSet()?.directory;
   if (directory !== undefined) {
-    await sharedStorage(directory, options.deadline ?? Deadline.in(storageLimitMs)).kinds([directory]);
+    await sharedStorage(directory, options.deadline ?? Deadline.in(storageTimeoutMs)).kinds([directory]);
   }
   const env = { ...clientEnvironment(), ...options.env };
   const result = await run(command, args, { timeoutMs: commandLimitMs, ...options, env });
@@ -32,7 +32,7 @@ export async function xcat(command: string, args: readonly string[], options: Ru
  * Runs one of xCAT's make commands, limited only by the action's deadline. It may take minutes with thousands of nodes (docs/xcat.md,
  * section 7), and xcatd continues it even if the client is killed. @throws Failure `make-failed`.
  */
-export async function make([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
+export async function runMakeCommand([command = '', ...args]: readonly string[], deadline: Deadline): Promise<void> {
   const result = await xcat(command, args, { deadline, timeoutMs: deadline.remaining() });
   if (result.code !== 0) throw new Failure('make-failed', failureText(result));
 }
@@ -146,7 +146,7 @@ export function parseTable(text: string): Row[] {
   }
   const [header = [], ...rows] = lines.filter((line) => line.length > 1 || line[0] !== '');
   for (const [index, column] of header.entries())
-    if (nameColumn.test(column)) for (const row of rows) knownName(row[index]);
+    if (nameColumn.test(column)) for (const row of rows) exemptFromMasking(row[index]);
   return rows.map((row) => Object.fromEntries(header.map((column, index) => [column, row[index] ?? ''])));
 }
 
@@ -251,6 +251,6 @@ export async function serviceNodes(deadline: Deadline): Promise<string[]> {
 
 /** The environment with which xCAT's clients reach the xcatd of this node. Its port is taken from /proc: only xcatd can read the table. */
 export function clientEnvironment(): Record<string, string> {
-  const ports = listenersAmong(mainProcesses()).flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : []));
+  const ports = listenersOfPids(mainProcesses()).flatMap(({ protocol, port }) => (protocol === 'tcp' ? [port] : []));
   return ports.length === 0 || ports.includes(defaultXcatdPort) ? {} : { XCATHOST: `localhost:${ports[0]}` };
 }

@@ -5,7 +5,7 @@ import { remedy } from '../findings/remedy';
 import { isInstalled, runOk } from '../host/programs/run';
 import { installedUnit } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { asidePath, notAttached } from '../host/storage/attachment';
+import { detachedPaths, originalPath } from '../host/storage/attachment';
 import type { Deadline } from '../ocf/deadline';
 import { xcat } from './client';
 import { attachmentsOf, configurationDirectory, installedVersion, xcatdUnit } from './layout';
@@ -25,11 +25,11 @@ export function xcatInstallationProblems(sharedDirectory: string): Finding[] {
     const advice = remedy`install it first: ${{ command: installCommand().join(' ') }}; or let the set-up do it, with --xcat-install auto`;
     return [problem(missing, advice)];
   }
-  const isAttached = notAttached(attachmentsOf(sharedDirectory, [configurationDirectory])).length === 0;
+  const isAttached = detachedPaths(attachmentsOf(sharedDirectory, [configurationDirectory])).length === 0;
   // Do not look into an attached directory: the manifest lists its contents, and the storage may be dead.
   if (isAttached || hasTables(configurationDirectory)) return [];
   // An attach was killed after it had moved the directory aside and before it created the link.
-  if (!existsSync(configurationDirectory) && hasTables(asidePath(configurationDirectory))) return [];
+  if (!existsSync(configurationDirectory) && hasTables(originalPath(configurationDirectory))) return [];
   // xcatconfig -i would reset the site table of a configured xCAT.
   const command = `[ -e ${configurationDirectory}/site.sqlite ] || [ -e ${configurationDirectory}/cfgloc ] || xcatconfig -i`;
   return [problem(`xCAT is installed but not configured (no tables in ${configurationDirectory})`, { command })];

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
 import { trimSlash } from '../host/files/paths';
-import type { Attachment } from '../host/storage/attachment';
+import type { SharedPath } from '../host/storage/attachment';
 import { type ServerEngine, serverEngines, serverPathsOf } from './database-servers';
 import type { Distribution } from './distribution';
 
@@ -36,7 +36,7 @@ export const configurationDirectory = '/etc/xcat';
 const commonPaths = ['/install', configurationDirectory, '/root/.xcat', '/tftpboot'];
 
 /** Those from which compute nodes load files, and to which packages and the site's jobs write. */
-export const servedPaths: readonly string[] = ['/install', '/tftpboot'];
+export const bootFileDirs: readonly string[] = ['/install', '/tftpboot'];
 
 /** The local paths of xCAT that belong on the shared directory (docs/xcat.md, sections 6 and 10). */
 export function standardPaths(engine: DatabaseEngine, distribution?: Distribution): readonly string[] {
@@ -45,7 +45,7 @@ export function standardPaths(engine: DatabaseEngine, distribution?: Distributio
 }
 
 /** Whether a path belongs to the database server. */
-export function isServerPath(path: string, engine: DatabaseEngine): boolean {
+export function isDatabaseServerPath(path: string, engine: DatabaseEngine): boolean {
   return !commonPaths.includes(path) && standardPaths(engine).includes(path);
 }
 
@@ -53,12 +53,12 @@ export function isServerPath(path: string, engine: DatabaseEngine): boolean {
 export const listingsDirectory = '/var/lib/xcatha/listings';
 
 /** Where each path's data is on the shared directory: below it, under the same name, such as /etc/xcat -> /shared/etc/xcat. */
-export function attachmentsOf(directory: string, paths: readonly string[]): Attachment[] {
+export function attachmentsOf(directory: string, paths: readonly string[]): SharedPath[] {
   return paths.map(trimSlash).map((path) => ({ path, source: join(directory, path) }));
 }
 
 /** Like attachmentsOf, for a site's own paths. They are always bind mounts: programs that replace a file would silently replace a link. */
-export function shareAttachments(directory: string, paths: readonly string[]): Attachment[] {
+export function shareAttachments(directory: string, paths: readonly string[]): SharedPath[] {
   return attachmentsOf(directory, paths).map((attachment) => ({ ...attachment, by: 'bind' }));
 }
 
@@ -67,7 +67,7 @@ export function configuredAttachments(
   directory: string,
   links: readonly string[],
   shares: readonly string[] = [],
-): Attachment[] {
+): SharedPath[] {
   const own = shareAttachments(directory, shares);
   return [...attachmentsOf(directory, links).filter(({ path }) => !own.some((one) => one.path === path)), ...own];
 }

@@ -1,8 +1,8 @@
-import { knownName } from '../ocf/secrets';
+import { exemptFromMasking } from '../ocf/secrets';
 
 /** Formats node names as a range that xCAT's commands accept, such as cn[001-130],login1. */
 export function nodeRange(names: readonly string[]): string {
-  const left = new Set(sortedByNumber(names).map(knownName));
+  const left = new Set(sortedByNumber(names).map(exemptFromMasking));
   const ranges: string[] = [];
   for (const name of left) {
     const [, prefix, first = '', suffix] = /^(.*\D)(\d{1,9})(\D*)$/.exec(name) ?? [];
@@ -11,19 +11,19 @@ export function nodeRange(names: readonly string[]): string {
     while (prefix !== undefined && left.delete(`${prefix}${after(last)}${suffix}`)) last = after(last);
     ranges.push(last === first ? name : `${prefix}[${first}-${last}]${suffix}`);
   }
-  return knownName(ranges.join(','));
+  return exemptFromMasking(ranges.join(','));
 }
 
 /** A terminal may cut a pasted line at 4,095 characters, and a guarded command has its range three times. */
 const longestRange = 1250;
 
 /** Like nodeRange, but returns several ranges if one would be too long to paste into a command. */
-export function pastableRanges(names: readonly string[]): string[] {
+export function splitNodeRanges(names: readonly string[]): string[] {
   const range = nodeRange(names);
   if (range.length <= longestRange || names.length === 1) return [range];
   const sorted = sortedByNumber(names);
   const half = Math.ceil(names.length / 2);
-  return [sorted.slice(0, half), sorted.slice(half)].flatMap(pastableRanges);
+  return [sorted.slice(0, half), sorted.slice(half)].flatMap(splitNodeRanges);
 }
 
 function sortedByNumber(names: readonly string[]): string[] {

@@ -28,7 +28,7 @@ function differences(table: string, object: string, present: Row, values: Row): 
 export const xcatmasterKeyword = '<xcatmaster>';
 
 /** Whether a value of tftpserver stands for whichever host answers by DHCP. */
-export function meansOwnServer(tftpserver: string): boolean {
+export function meansDhcpServer(tftpserver: string): boolean {
   return tftpserver === '' || tftpserver === xcatmasterKeyword;
 }
 
@@ -157,7 +157,7 @@ export function untrustedNames(policy: readonly Row[], names: readonly string[])
 }
 
 /** The rules that are missing for `names`, each with a free priority between 1.2, which xCAT gives itself, and 2. */
-export function missingTrust(policy: readonly Row[], names: readonly string[]): TrustRule[] {
+export function missingTrustRules(policy: readonly Row[], names: readonly string[]): TrustRule[] {
   const free = freePriorities(policy.map((row) => row.priority ?? ''));
   return untrustedNames(policy, names).map((name) => ({ priority: free.next().value, name }));
 }
@@ -188,7 +188,7 @@ export function restoreAttribute(change: AttributeChange, deadline: Deadline): P
 }
 
 /** Enters a rule into the policy table. Needs a running xcatd. @throws Failure `xcat-change`. */
-export function addTrust({ priority, name }: TrustRule, deadline: Deadline): Promise<void> {
+export function addTrustRule({ priority, name }: TrustRule, deadline: Deadline): Promise<void> {
   return runChange(['chdef', '-t', 'policy', '-o', priority, `name=${name}`, 'rule=trusted'], deadline);
 }
 

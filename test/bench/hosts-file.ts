@@ -10,7 +10,7 @@ const added = ' big[0-9]';
 
 /**
  * Times planned moves with one node in /etc/hosts, and with many. Only the file has them: xCAT would need an hour to define them. One
- * host has the lines in its own file, as after an adoption, and the other one gets them from the role state. A round is a move in each
+ * host has the lines in its own file, as after an adoption, and the other one gets them from the saved state. A round is a move in each
  * direction. Our group runs; afterwards the lines are gone again.
  */
 export async function measureLargeHostsFile(site: Site, rounds: number, say: (line: string) => void): Promise<Report> {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { xcatdTitles } from '../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../lib/services/xcatd/service';
 import { isIdle } from '../bench/idle';
 import type { Site } from '../cluster/support/site';
 import { DeadStorage } from '../conformance/dead-storage';
@@ -258,7 +258,7 @@ async function pauseStorage(site: Site, nodes: readonly LabNode[], random: Rando
 
 /** What is stopped or killed, as pkill finds it: the oldest process is the main one. */
 function daemons({ engine }: Site): string[] {
-  const ofXcatd = xcatdTitles.map((title) => `^${title}`);
+  const ofXcatd = xcatdPsTitles.map((title) => `^${title}`);
   const server = engine.server ? [`/${engine.server.program}( |$)`] : [];
   return [...ofXcatd, '/named( |$)', 'dhcpd( |$)', 'conserver( |$)', ...server];
 }

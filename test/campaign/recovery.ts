@@ -1,4 +1,4 @@
-import { xcatdTitles } from '../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../lib/services/xcatd/service';
 import type { Observation } from '../cluster/clients/observer';
 import { members, type Site } from '../cluster/support/site';
 import type { LabNode } from '../lab';
@@ -105,7 +105,7 @@ async function findProblem(site: Site, client: Client, off: readonly LabNode[]):
   const down = units.find((_unit, index) => states[index] !== 'active');
   if (down) return `${down} on ${place} does not run`;
   const titles = processTitles(node.initPid());
-  const lost = xcatdTitles.find((part) => !titles.some((title) => title.startsWith(part)));
+  const lost = xcatdPsTitles.find((part) => !titles.some((title) => title.startsWith(part)));
   return lost && `${place} has lost "${lost}"`;
 }
 

@@ -5,7 +5,7 @@ import type { RegistrationPlan, RegistrationResult } from '../../lib/cluster/cha
 import type { UnregistrationResult } from '../../lib/cluster/change/unregister';
 import type { Format } from '../../lib/cluster/configuration/render';
 import type { Storage } from '../../lib/cluster/configuration/storage';
-import type { Situation } from '../../lib/cluster/state/situation';
+import type { ClusterStatus } from '../../lib/cluster/state/situation';
 import { builtTrees, Lab, type LabNode, type ProfileName } from '../lab';
 import { sourceTree } from '../unit/cluster/sources';
 import type { RegistrarJob } from './registrar';
@@ -22,7 +22,7 @@ const program = '/shared/.registrar';
 export const nodeTemplates = '/shared/.crm-templates';
 
 /** Any answer of the registrar: what the action gives, or the failure. */
-export type RegistrarAnswer = Partial<RegistrationResult & RegistrationPlan & UnregistrationResult & Situation> & {
+export type RegistrarAnswer = Partial<RegistrationResult & RegistrationPlan & UnregistrationResult & ClusterStatus> & {
   readonly failure?: string;
   readonly message?: string;
 };

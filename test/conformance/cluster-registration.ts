@@ -1,5 +1,5 @@
 import type { Test } from 'tap';
-import type { RegistrationRequest, Shell } from '../../lib/cluster/change/register';
+import type { CibTool, RegistrationRequest } from '../../lib/cluster/change/register';
 import { buildModel } from '../../lib/cluster/configuration/model';
 import { render } from '../../lib/cluster/configuration/render';
 import type { Lab, LabNode } from '../lab';
@@ -13,7 +13,7 @@ const tuning = ['load-threshold', 'stonith-max-attempts', 'transition-delay'].ma
 );
 /** What is registered beside the group, by id. */
 const besides = ['xcat-network', 'xcat-network-after-data', 'xcat-network-stops-last', 'xcat-network-with-data'];
-const shells: readonly Shell[] = ['crm', 'pcs', 'cibadmin'];
+const shells: readonly CibTool[] = ['crm', 'pcs', 'cibadmin'];
 
 /** The version that changes with every change of the configuration. */
 async function epoch(node: LabNode, file: string): Promise<string> {

@@ -1,6 +1,6 @@
 import { planRegistration, type RegistrationRequest, register } from '../../lib/cluster/change/register';
 import { unregister } from '../../lib/cluster/change/unregister';
-import { clusterSituation } from '../../lib/cluster/state/situation';
+import { readClusterStatus } from '../../lib/cluster/state/situation';
 import { Failure } from '../../lib/ocf/failure';
 
 /** A call of lib/cluster that a test runs on a node. */
@@ -25,7 +25,7 @@ async function main(): Promise<void> {
 
 async function perform({ action, request, cibFile, backups }: RegistrarJob): Promise<unknown> {
   const access = cibFile === undefined ? {} : { cibFile };
-  if (action === 'status') return clusterSituation(access);
+  if (action === 'status') return readClusterStatus(access);
   if (action === 'unregister') return unregister(backups === undefined ? {} : { backups }, access);
   if (request === undefined) throw new Error(`${action} needs a request`);
   return action === 'plan' ? planRegistration(request, access) : register(request, access, backups);

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { test } from 'tap';
 import { Deadline } from '../../lib/ocf/deadline';
 import { noLog } from '../../lib/ocf/log';
-import { checkConfiguration, rejectionOfRewrite } from '../../lib/services/data/checkers';
-import { checkedAfterMove } from '../../lib/services/data/peer-addresses';
+import { checkConfiguration, checkNewConfig } from '../../lib/services/data/checkers';
+import { readdressIfAccepted } from '../../lib/services/data/peer-addresses';
 import { readdressUnit } from '../../lib/services/data/site-configuration';
 import { unknownSite } from '../../lib/xcat/client';
 import { rewritten, servers, spellings } from '../unit/services/data/rewrite-samples';
@@ -29,7 +29,7 @@ for (const server of servers) {
     const valid = readFileSync(file.path, 'latin1');
     writeFileSync(file.path, server === 'kea-dhcp4' ? `<?include "${included}"?>` : `include "${included}";`);
     writeFileSync(included, 'as it was');
-    const rejectionOf = (text: string) => rejectionOfRewrite(file, new Map([[included, text]]), deadline);
+    const rejectionOf = (text: string) => checkNewConfig(file, new Map([[included, text]]), deadline);
     t.equal(await rejectionOf(valid), undefined);
     t.match(await rejectionOf('\n\nnonsense 1;\n'), { file: included, line: 3 });
     t.equal(readFileSync(included, 'latin1'), 'as it was');
@@ -46,11 +46,11 @@ test('a rewrite that Kea rejects is installed neither by the set-up nor by a mov
   await t.rejects(readdressUnit('kea-dhcp4-server', unknownSite, wrong, deadline), /kea-dhcp4 would reject/);
   t.equal(readFileSync(path, 'latin1'), text);
   const hosts = { servers: wrong, listeners: wrong };
-  t.equal(await checkedAfterMove({ path, text }, hosts, 'dhcpd', { deadline, log: noLog }), text);
+  t.equal(await readdressIfAccepted({ path, text }, hosts, 'dhcpd', { deadline, log: noLog }), text);
 });
 
 test('Kea may be told to listen on a virtual address that has not started yet', async (t) => {
   const path = paths['kea-dhcp4'];
   const text = '{ "Dhcp4": { "interfaces-config": { "interfaces": [ "lo/10.0.0.100" ] } } }';
-  t.equal(await rejectionOfRewrite({ server: 'kea-dhcp4', path }, new Map([[path, text]]), deadline), undefined);
+  t.equal(await checkNewConfig({ server: 'kea-dhcp4', path }, new Map([[path, text]]), deadline), undefined);
 });

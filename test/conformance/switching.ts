@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { finishCopy } from '../../lib/transfer/copy';
-import { isUpdatedInPlace, untouchedMountWarnings, updateInPlace } from '../../lib/transfer/local-copy';
+import { isUpdatedInPlace, skippedMountWarnings, updateInPlace } from '../../lib/transfer/local-copy';
 import { localSpaceProblem } from '../../lib/transfer/space';
-import { collectCovered, coveredWriters, listLocal } from '../../lib/transfer/switch/covered';
+import { mergeHiddenWrites, recordLocalListing, writersUnderMount } from '../../lib/transfer/switch/covered';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
 import { filesIn, startWriter, switchedPath } from '../unit/transfer/switch/support';
@@ -33,7 +33,7 @@ for (const [layout, prepare] of [
   test(`${layout}: writes of a download and a job to the hidden local directory are merged into the shared data`, async (t) => {
     const node = newNode(t);
     node.shell(prepare);
-    await listLocal(node.attachment);
+    await recordLocalListing(node.attachment);
     const covered = [
       await startWriter(t, node.top, 'exec 3>install/iso; printf 1 >&3', 'printf 2345 >&3'),
       await startWriter(t, node.path, ':', 'printf job >job'),
@@ -41,11 +41,11 @@ for (const [layout, prepare] of [
     node.shell(cover);
     await startWriter(t, node.path);
     t.strictSame(
-      new Set(coveredWriters(node.attachment).map(({ pid }) => pid)),
+      new Set(writersUnderMount(node.attachment).map(({ pid }) => pid)),
       new Set(covered.map(({ pid }) => pid)),
     );
     const progress = () => covered.map(({ finish }) => finish());
-    await collectCovered([node.attachment], node.directory, { ...node.io, progress });
+    await mergeHiddenWrites([node.attachment], node.directory, { ...node.io, progress });
     t.strictSame([filesIn(node.source), node.warnings], [{ iso: '12345', job: 'job' }, []]);
     t.equal(node.shell('test install -ef "$source" && echo attached'), 'attached\n');
   });
@@ -57,8 +57,8 @@ for (const [layout, prepare] of [
     node.shell(`printf old >install/file; cp -r install/. "$source"; ${cover}`);
     node.shell('printf newer | tee filer/file filer/added install/file');
     t.ok(isUpdatedInPlace(node.attachment));
-    t.match(untouchedMountWarnings(node.attachment), [/install\/filer \(fuse\) is a mount, and is left as it is/]);
-    await listLocal(node.attachment);
+    t.match(skippedMountWarnings(node.attachment), [/install\/filer \(fuse\) is a mount, and is left as it is/]);
+    await recordLocalListing(node.attachment);
     node.shell('umount install; printf late >install/late');
     await updateInPlace(node.attachment, 'set', node.io);
     t.strictSame(filesIn(node.path), {
@@ -74,9 +74,9 @@ for (const [layout, prepare] of [
 test('a change to a single file after the last copy is merged through its bind mount', async (t) => {
   const node = newNode(t);
   node.shell('rmdir install "$source"; printf old >install; cp -a install "$source"');
-  await listLocal(node.attachment);
+  await recordLocalListing(node.attachment);
   node.shell(`printf newer >install; ${cover}`);
-  await collectCovered([node.attachment], node.directory, node.io);
+  await mergeHiddenWrites([node.attachment], node.directory, node.io);
   t.strictSame([node.shell('cat install "$source"'), node.warnings], ['newernewer', []]);
 });
 

@@ -1,10 +1,10 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { clusterSituation } from '../../lib/cluster/state/situation';
+import { readClusterStatus } from '../../lib/cluster/state/situation';
 import { findingText } from '../../lib/findings/finding';
 import { remedyText } from '../../lib/findings/remedy';
 import { runStateDirectory } from '../../lib/host/run-state';
-import { forecastLoss, forecastMove, type Move } from '../../lib/inspection/facts/forecast';
+import { type Move, simulateMove, simulateNodeLoss } from '../../lib/inspection/facts/forecast';
 import { takeoverObstacles } from '../../lib/inspection/rules/takeover-obstacles';
 import { Deadline } from '../../lib/ocf/deadline';
 import { queryCib } from '../../lib/pacemaker/access';
@@ -44,11 +44,11 @@ const pair = runningCluster();
 async function obstacles(text: string, node = 'mn2', move?: Move) {
   writeFileSync(cibFile, text);
   const deadline = Deadline.in(600_000);
-  const [cib, situation] = await Promise.all([queryCib({ cibFile }), clusterSituation({ cibFile })]);
+  const [cib, situation] = await Promise.all([queryCib({ cibFile }), readClusterStatus({ cibFile })]);
   const cluster = { cib, situation, node: 'mn1', clusterNodes: clusterNodes(cib), replications: [] };
   const forecast = await (move
-    ? forecastMove(cluster, move, deadline)
-    : forecastLoss(cluster, deadline, Promise.resolve({ known: {} })));
+    ? simulateMove(cluster, move, deadline)
+    : simulateNodeLoss(cluster, deadline, Promise.resolve({ known: {} })));
   if (!forecast) throw new Error('the management node does not run');
   return takeoverObstacles(cluster, forecast, node);
 }

@@ -4,7 +4,16 @@ import { join } from 'node:path';
 import { outputJsonSync, readJsonSync } from 'fs-extra';
 
 /** The variables that change what a test runs against. */
-const settings = ['LAB_XCAT', 'LAB_GUEST_TREE', 'LAB_QEMU', 'RUNTIME', 'UNIT_USER', 'WEEK_DATABASE', 'ROWS', 'CONFORMANCE_CASE'];
+const settings = [
+  'LAB_XCAT',
+  'LAB_GUEST_TREE',
+  'LAB_QEMU',
+  'RUNTIME',
+  'UNIT_USER',
+  'WEEK_DATABASE',
+  'ROWS',
+  'CONFORMANCE_CASE',
+];
 
 /** The parts of a long run that have passed at one commit, so that the next run can continue with the others. */
 export class Progress<Result> {

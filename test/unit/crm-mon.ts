@@ -1,9 +1,9 @@
-import { situationOf } from '../../lib/cluster/state/situation';
+import { toClusterStatus } from '../../lib/cluster/state/situation';
 import { parseClusterState } from '../../lib/pacemaker/crm-mon';
 
 /** The situation in recorded XML of crm_mon. */
 export async function parseSituation(text: string) {
-  const situation = situationOf(await parseClusterState(text));
-  // clusterSituation would ping the address.
+  const situation = toClusterStatus(await parseClusterState(text));
+  // readClusterStatus would ping the address.
   return situation.absentNode ? { ...situation, isAddressUp: false } : situation;
 }

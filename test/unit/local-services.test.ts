@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import { startUnit } from '../../lib/host/programs/units';
-import { networkServices, stopServices, writingServices } from '../../lib/local-services';
+import { networkServices, servicesWritingTo, stopServices } from '../../lib/local-services';
 import { Deadline } from '../../lib/ocf/deadline';
 import { unknownSite } from '../../lib/xcat/client';
 import { machine } from './agents/machine';
@@ -34,8 +34,8 @@ test('a service writes to a path if it keeps a dynamic zone or uploads there, no
     '/srv/static/db.a': '',
     '/srv/dynamic/db.b': '',
   });
-  t.strictSame(writingServices(['/tftpboot', '/srv/static'], unknownSite), []);
+  t.strictSame(servicesWritingTo(['/tftpboot', '/srv/static'], unknownSite), []);
   for (const path of ['/srv', '/srv/dynamic', '/srv/dynamic/db.b'])
-    t.strictSame(writingServices([path], unknownSite), ['named'], path);
-  t.strictSame(writingServices(['/tftpboot'], { ...unknownSite, tftpFlags: '-v -lc -s /tftpboot' }), ['tftp']);
+    t.strictSame(servicesWritingTo([path], unknownSite), ['named'], path);
+  t.strictSame(servicesWritingTo(['/tftpboot'], { ...unknownSite, tftpFlags: '-v -lc -s /tftpboot' }), ['tftp']);
 });

@@ -2,19 +2,19 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Finding, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { archiveMs, unpack, unpackMatching, withScratchDirectory } from '../../host/files/archive';
+import { tarTimeoutMs, unpack, unpackMatching, withScratchDirectory } from '../../host/files/archive';
 import { isBelow } from '../../host/files/paths';
 import { readSmallFile } from '../../host/files/text-file';
 import { type CommandResult, failureText, run } from '../../host/programs/run';
 import { literalPattern } from '../../host/storage/submounts';
 import { Deadline } from '../../ocf/deadline';
-import { roleStateDirectory, roleStateIn } from '../../role-state/role-state';
+import { savedStateDirectory, savedStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import type { StepIo } from '../../runner/step';
 import { parseTable, type SiteTable, siteOf } from '../../xcat/client';
 import { nodeRange } from '../../xcat/node-range';
-import { bootFilePaths, nodesOfBootFiles, tftpPlaces } from '../../xcat/references/boot-files';
-import type { Restore, RestoreSource } from './source';
+import { bootFilePaths, nodesetDirs, nodesOfBootFiles } from '../../xcat/references/boot-files';
+import type { RestoreDetails, RestoreSource } from './source';
 
 /** nodeset writes the node's state as a comment. */
 const installState = '^#install ';
@@ -33,7 +33,7 @@ interface Target {
  * it at its next boot. So is everything that the site had deleted by the time of the backup. @throws Error.
  */
 export async function renewBootFiles(
-  { path, backup, kept }: Restore,
+  { path, backup, kept }: RestoreDetails,
   { directory, copied, xcatVersion }: Target,
   { stop, warn }: Pick<StepIo, 'stop' | 'warn'>,
 ): Promise<void> {
@@ -59,21 +59,21 @@ export async function renewBootFiles(
 
 /** The site's settings: those of a dump, or those that a backup has extracted into `directory`. */
 async function siteIn(directory: string, { path, backup }: RestoreSource): Promise<SiteTable> {
-  if (backup) return readSavedSite(roleStateIn(directory, Deadline.in(60_000)));
+  if (backup) return readSavedSite(savedStateIn(directory, Deadline.in(60_000)));
   return siteOf(parseTable(readSmallFile(join(path, 'site.csv')).bytes.toString()));
 }
 
 /** Returns the warning that renewBootFiles will give, from the boot files in the backup or those that stay on the storage. @throws Error. */
-export function plannedReinstallWarning(restore: Restore, directory: string): Promise<Finding | undefined> {
+export function plannedReinstallWarning(restore: RestoreDetails, directory: string): Promise<Finding | undefined> {
   const { path, backup, kept } = restore;
   return withScratchDirectory(async (top) => {
-    if (backup) await unpackMatching(join(path, 'xcat.tar'), top, [`${roleStateDirectory('/')}/site*`]);
+    if (backup) await unpackMatching(join(path, 'xcat.tar'), top, [`${savedStateDirectory('/')}/site*`]);
     const { tftpDirectory = '/tftpboot' } = await siteIn(top, restore);
     if (isBelow(tftpDirectory, kept)) return reinstallWarning(directory + tftpDirectory);
     const trees = Object.entries(backup?.trees ?? {}).filter(([, paths]) => isBelow(tftpDirectory, paths));
     const archives = [...trees.map(([name]) => name), ...(backup?.files.filter((name) => name === 'boot.tar') ?? [])];
     // A hard link can only be extracted together with the name under which the archive has its content.
-    const patterns = [...tftpPlaces, '[0-9A-F]'.repeat(8), 'yaboot.conf*'].map(
+    const patterns = [...nodesetDirs, '[0-9A-F]'.repeat(8), 'yaboot.conf*'].map(
       (place) => `${literalPattern(tftpDirectory)}/${place}`,
     );
     for (const name of archives) await unpackMatching(join(path, name), top, patterns);
@@ -106,7 +106,7 @@ export async function reinstallWarning(tftpDirectory: string): Promise<Finding |
 /** Runs a command on `paths` through xargs, because a site with petitboot has too many for one command line. */
 function runWithXargs(words: readonly string[], paths: readonly string[]): Promise<CommandResult> {
   const input = paths.map((path) => `${path}\0`).join('');
-  return run('xargs', ['--null', '--no-run-if-empty', ...words, '--'], { input, timeoutMs: archiveMs });
+  return run('xargs', ['--null', '--no-run-if-empty', ...words, '--'], { input, timeoutMs: tarTimeoutMs });
 }
 
 async function remove(paths: readonly string[]): Promise<void> {

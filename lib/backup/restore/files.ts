@@ -1,13 +1,13 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { archiveMs, killExtraction, unpack } from '../../host/files/archive';
+import { killExtraction, tarTimeoutMs, unpack } from '../../host/files/archive';
 import { isBelow } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { roleStateDirectory } from '../../role-state/role-state';
+import { savedStateDirectory } from '../../role-state/role-state';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
-import { type DataMemo, data, isOwnData, manifestOf } from '../../setup/steps/data';
+import { type DataUndo, data, isCreatedHere, manifestOf } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
 import {
   existsOnStorage,
@@ -16,29 +16,29 @@ import {
   makeParents,
   moveTree,
   removeEmptyParents,
-  removeIncoming,
   removeRecord,
+  removeStagingDirectory,
 } from '../../transfer/copy';
 import { localSize, spaceProblem } from '../../transfer/space';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import { recordsDirectory } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
 import { nodeRecordFile } from '../../xcat/records/node-record';
 import { plannedReinstallWarning, renewBootFiles } from './boot-files';
-import { type Restore, restoredPaths } from './source';
+import { type RestoreDetails, restoredPaths } from './source';
 
 // The files of a restored data set: those of the backup, and this node's own in place of what the backup lacks.
 
 const smallMs = 30_000;
 
-export function restoreOf({ options }: SetupContext): Restore {
+export function restoreDetails({ options }: SetupContext): RestoreDetails {
   if (!options.restore) throw new Error('this run is not a restore');
-  return options.restore as Restore;
+  return options.restore as RestoreDetails;
 }
 
 /** Returns the context restricted to the paths that are copied from this node. */
-export function localPathsContext(context: SetupContext): SetupContext {
-  const restore = restoreOf(context);
+export function withOnlyLocalPaths(context: SetupContext): SetupContext {
+  const restore = restoreDetails(context);
   const isOwn = (path: string) => !isBelow(path, [...restoredPaths(restore), ...restore.kept]);
   const attachments = context.attachments.filter(({ path }) => isOwn(path));
   return { ...context, attachments, shares: context.shares.filter(isOwn) };
@@ -47,34 +47,34 @@ export function localPathsContext(context: SetupContext): SetupContext {
 /**
  * The step "data" for the paths copied from this node. They include a database server's data directory, into whose copy the dump is loaded.
  */
-export const copyLocalData: Step<DataMemo> = {
+export const copyLocalData: Step<DataUndo> = {
   ...data,
   title: ({ node, directory }) => `paths not in the backup are copied from ${node} to ${directory}`,
 
   async check(context) {
-    const own = localPathsContext(context);
+    const own = withOnlyLocalPaths(context);
     const found = await data.check(own);
     if (found.state !== 'todo') return found;
     const { directory } = context;
-    const hasRecords = await existsOnStorage(directory, roleStateDirectory(directory));
+    const hasRecords = await existsOnStorage(directory, savedStateDirectory(directory));
     return StepPlan.todo(
       ...(hasRecords ? [`keep the remaining old records in ${recordsDirectory(directory)}/kept`] : []),
       `stop xCAT's services on ${context.node}`,
       ...own.attachments.map(({ path, source }) => `copy ${path} to ${source}`),
-      ...restoreOf(context).kept.map((path) => `leave ${context.directory}${path} as it is`),
+      ...restoreDetails(context).kept.map((path) => `leave ${context.directory}${path} as it is`),
     );
   },
 
   async run(work) {
     const { context, memo, say } = work;
     const { directory } = context;
-    // The step would delete the role state directory, which may hold the only copy of root's ssh key.
-    if (memo === undefined && (await existsOnStorage(directory, roleStateDirectory(directory)))) {
+    // The step would delete the saved state directory, which may hold the only copy of root's ssh key.
+    if (memo === undefined && (await existsOnStorage(directory, savedStateDirectory(directory)))) {
       const kept = join(recordsDirectory(directory), 'kept', `luggage-${Date.now()}`);
-      await moveTree(roleStateDirectory(directory), kept);
+      await moveTree(savedStateDirectory(directory), kept);
       say(`the remaining old records are kept in ${kept}`);
     }
-    await data.run?.({ ...work, context: localPathsContext(context) });
+    await data.run?.({ ...work, context: withOnlyLocalPaths(context) });
   },
 };
 
@@ -93,7 +93,7 @@ export const restoreFiles: Step<FilesMemo> = {
 
   async check(context) {
     const { directory, journal, node } = context;
-    const restore = restoreOf(context);
+    const restore = restoreDetails(context);
     const reinstall = await plannedReinstallWarning(restore, directory).catch(
       (error: unknown) => `cannot tell yet whether nodes are set to install: ${messageOf(error)}`,
     );
@@ -117,7 +117,7 @@ export const restoreFiles: Step<FilesMemo> = {
   async run(work) {
     const { context, note } = work;
     const { directory, node, hold } = context;
-    const restore = restoreOf(context);
+    const restore = restoreDetails(context);
     const staging = stagingPlace(directory, node);
     let memo = work.memo ?? { directory, node, placed: [] };
     await note(memo);
@@ -134,7 +134,7 @@ export const restoreFiles: Step<FilesMemo> = {
       await makeParents(path, directory);
       await moveTree(staging + path, directory + path);
     }
-    const copied = localPathsContext(context).attachments.map(({ path }) => path);
+    const copied = withOnlyLocalPaths(context).attachments.map(({ path }) => path);
     await renewBootFiles(restore, { directory, copied, xcatVersion: context.versions.xcatVersion }, work);
     await removeStaging(staging);
     for (const record of restore.records)
@@ -145,11 +145,11 @@ export const restoreFiles: Step<FilesMemo> = {
 
   /** Keeps the files if xCAT may have used them. Otherwise deleting is safe: the backup still has them. */
   async undo({ memo: { directory, node, placed }, warn }) {
-    if (!(await isOwnData({ directory, node, moved: placed }))) return;
+    if (!(await isCreatedHere({ directory, node, moved: placed }))) return;
     // Remove the manifest first, so that nothing starts on the partial data that a killed rollback leaves.
     await removeRecord(manifestFile(directory).path);
     const wasAttached = (await readOwner(directory, Deadline.in(smallMs)))?.byCluster;
-    if (attachedSet()) throw new Error(`${directory} is still attached`);
+    if (usedDataSet()) throw new Error(`${directory} is still attached`);
     if (wasAttached) await setAside(directory, placed, warn);
     await removeStaging(stagingPlace(directory, node));
     for (const path of placed) {
@@ -159,7 +159,7 @@ export const restoreFiles: Step<FilesMemo> = {
   },
 };
 
-function bootArchiveText({ backup }: Restore): string {
+function bootArchiveText({ backup }: RestoreDetails): string {
   const trees = backup?.siteFiles?.trees;
   return trees ? `${trees.join(', ')}, except for media and generated images` : 'the postscripts and boot files';
 }
@@ -170,12 +170,12 @@ function inTheWay(place: string): string {
 
 async function problemsOf(context: SetupContext): Promise<string[]> {
   const { directory } = context;
-  const restore = restoreOf(context);
+  const restore = restoreDetails(context);
   const problems: string[] = [];
   for (const place of restoredPaths(restore).map((path) => directory + path))
-    if (place !== roleStateDirectory(directory) && (await existsOnStorage(directory, place)))
+    if (place !== savedStateDirectory(directory) && (await existsOnStorage(directory, place)))
       problems.push(inTheWay(place));
-  const own = await localSize(context.journal.isDone('data') ? [] : localPathsContext(context).attachments);
+  const own = await localSize(context.journal.isDone('data') ? [] : withOnlyLocalPaths(context).attachments);
   const sizes = (restore.backup?.files ?? []).map((name) => statSync(join(restore.path, name)).size);
   const shortage = await spaceProblem(context, { ...own, bytes: sizes.reduce((sum, size) => sum + size, own.bytes) });
   return shortage === undefined ? problems : [...problems, shortage];
@@ -186,7 +186,7 @@ function stagingPlace(directory: string, node: string): string {
 }
 
 async function extract(paths: readonly string[], staging: string, work: StepRun<FilesMemo>): Promise<void> {
-  const { path, backup } = restoreOf(work.context);
+  const { path, backup } = restoreDetails(work.context);
   const needed = Object.entries(backup?.trees ?? {}).filter(([, trees]) => trees.some((one) => paths.includes(one)));
   await removeStaging(staging);
   await runOk('mkdir', ['-p', staging]);
@@ -196,11 +196,11 @@ async function extract(paths: readonly string[], staging: string, work: StepRun<
 async function removeStaging(staging: string): Promise<void> {
   killExtraction(staging);
   await removeTree(staging);
-  await removeIncoming([], staging);
+  await removeStagingDirectory([], staging);
 }
 
 async function removeTree(place: string): Promise<void> {
-  await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: archiveMs });
+  await runOk('rm', ['-rf', '--one-file-system', '--', place], { timeoutMs: tarTimeoutMs });
 }
 
 /**

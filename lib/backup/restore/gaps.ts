@@ -8,9 +8,9 @@ import { type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { readTable } from '../../xcat/client';
 import { type MissingFile, missingAdvice, missingFiles, missingLines, neededFiles } from '../../xcat/files/missing';
 import { readFileTables } from '../../xcat/files/table-files';
-import { leftOutTexts } from '../format';
-import { restoreOf } from './files';
-import { type Restore, restoredPaths } from './source';
+import { excludedPathTexts } from '../format';
+import { restoreDetails } from './files';
+import { type RestoreDetails, restoredPaths } from './source';
 import { dumpReader } from './tables';
 
 // What a restore cannot bring back.
@@ -18,7 +18,11 @@ import { dumpReader } from './tables';
 const lookMs = 600_000;
 
 /** Returns the plan's warnings about what the backup lacks. `copied` are the paths that come from the disk of `node`. */
-export function gapWarnings({ path, backup, kept }: Restore, copied: readonly string[], node: string): string[] {
+export function missingDataWarnings(
+  { path, backup, kept }: RestoreDetails,
+  copied: readonly string[],
+  node: string,
+): string[] {
   const { trees = [], leftOut = [] } = backup?.siteFiles ?? {};
   const taken = (what: string, paths: readonly string[]) =>
     paths.length === 0 ? [] : [`${what}not in the backup, and taken from the disk of ${node}: ${paths.join(', ')}`];
@@ -27,7 +31,7 @@ export function gapWarnings({ path, backup, kept }: Restore, copied: readonly st
   return [
     ...taken('', absent),
     ...taken('media and generated images are ', incomplete),
-    ...leftOutTexts(leftOut).map((text) => `the backup has left out ${text}`),
+    ...excludedPathTexts(leftOut).map((text) => `the backup has left out ${text}`),
     ...kept.map((one) =>
       trees.includes(one)
         ? `used as it is on the storage: ${one}; its files from the backup stay in ${join(path, 'boot.tar')}`
@@ -37,7 +41,7 @@ export function gapWarnings({ path, backup, kept }: Restore, copied: readonly st
 }
 
 /** Lists missing files while xCAT runs on the restored data. It only warns, since the rest of the data is needed anyway. */
-export const listMissing: Step = {
+export const listMissingFilesStep: Step = {
   id: 'restore-missing',
   name: 'the search for missing files',
   title: () => 'missing files are listed',
@@ -67,7 +71,7 @@ export const listMissing: Step = {
 
 /** The files that xCAT will need and that the restore does not bring. Undefined for a backup of an earlier release. @throws Error. */
 async function neededBy(context: SetupContext): Promise<readonly MissingFile[] | undefined> {
-  const { backup } = restoreOf(context);
+  const { backup } = restoreDetails(context);
   if (backup) return backup.siteFiles?.needed;
   const [read, deadline] = [dumpReader(context), Deadline.in(lookMs)];
   return neededFiles(await readFileTables((table) => read(table, deadline)), context.directory, deadline);
@@ -75,7 +79,7 @@ async function neededBy(context: SetupContext): Promise<readonly MissingFile[] |
 
 /** Returns a test for whether a path that the backup lacks will come from this node's disk, or from the storage. */
 function willExistAfter(context: SetupContext): (path: string) => boolean {
-  const restore = restoreOf(context);
+  const restore = restoreDetails(context);
   const { trees = [], leftOut = [] } = restore.backup?.siteFiles ?? {};
   const spared = leftOut.flatMap(({ path, isReproducible }) => (isReproducible ? path : []));
   const replaced = [...restoredPaths(restore), ...trees];
@@ -86,9 +90,9 @@ function willExistAfter(context: SetupContext): (path: string) => boolean {
 }
 
 function remakeWarnings(context: SetupContext, exists: (path: string) => boolean): string[] {
-  const leftOut = restoreOf(context).backup?.siteFiles?.leftOut ?? [];
+  const leftOut = restoreDetails(context).backup?.siteFiles?.leftOut ?? [];
   const absent = leftOut.filter(({ path, isReproducible }) => isReproducible && !exists(path));
-  return leftOutTexts(absent).map((text) => `make this again: ${text}`);
+  return excludedPathTexts(absent).map((text) => `make this again: ${text}`);
 }
 
 function missingWarnings(files: readonly MissingFile[]): string[] {

@@ -1,20 +1,20 @@
 import { join } from 'node:path';
-import { writeStopped } from '../../cluster/change/resource-settings';
+import { writeTargetRole } from '../../cluster/change/resource-settings';
 import { groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
-import { stoppedOnPurpose } from '../../cluster/state/group';
-import { clusterSituation } from '../../cluster/state/situation';
+import { disabledResourceIds } from '../../cluster/state/group';
+import { readClusterStatus } from '../../cluster/state/situation';
 import { errorOf, problem, warning } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
-import { ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { localOnlyFs, readMounts } from '../../host/storage/mounts';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { findResource, parseCib, primitives } from '../../pacemaker/cib';
 import { needsActivation } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 
 // If the hosts are still set up, the cluster configuration is kept, and the group is only stopped during the restore.
 
@@ -35,21 +35,21 @@ export const stopGroup: Step<{ readonly wasStopped: boolean }> = {
   },
 
   async run({ context: { directory }, memo, note, stop }) {
-    await note(memo ?? { wasStopped: stoppedOnPurpose(await queryCib()).includes(groupId) });
-    await writeStopped(groupId, true);
+    await note(memo ?? { wasStopped: disabledResourceIds(await queryCib()).includes(groupId) });
+    await writeTargetRole(groupId, true);
     const deadline = Deadline.in(stopMs);
-    const isStopped = async () => (await clusterSituation()).resources.every(({ nodes }) => nodes.length === 0);
+    const isStopped = async () => (await readClusterStatus()).resources.every(({ nodes }) => nodes.length === 0);
     await waitUntil(async () => stop.aborted || (await isStopped()), deadline, 1000);
-    await clusterAtRest(deadline.remaining(), stop);
+    await waitForIdleCluster(deadline.remaining(), stop);
     if (!(await isStopped())) throw errorOf(problem(`${groupId} has not stopped`, showFailures));
-    if (ownFileSystem(readMounts(), directory) === undefined) return;
+    if (localOnlyFs(readMounts(), directory) === undefined) return;
     const advice = remedy`run ${{ stop: groupId }}, and restore on the node that has it mounted then`;
     throw errorOf(problem(`the cluster has unmounted ${directory} here meanwhile`, advice));
   },
 
   async undo({ memo: { wasStopped } }) {
-    if (attachedSet()) throw new Error('it stays stopped while incomplete data is attached on this node');
-    if (!wasStopped) await writeStopped(groupId, false);
+    if (usedDataSet()) throw new Error('it stays stopped while incomplete data is attached on this node');
+    if (!wasStopped) await writeTargetRole(groupId, false);
   },
 };
 
@@ -65,7 +65,7 @@ export const startGroup: Step = {
   async run({ warn }) {
     try {
       for (const id of [groupId, network.name]) await runToolOk('crm_resource', ['--cleanup', '--resource', id], {});
-      await writeStopped(groupId, false);
+      await writeTargetRole(groupId, false);
     } catch (error) {
       const commands = [{ cleanup: groupId }, { start: groupId }];
       warn(warning(`the data is restored, but ${groupId} is not started: ${messageOf(error)}`, commands));

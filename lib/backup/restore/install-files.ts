@@ -1,10 +1,10 @@
 import { lstatSync, readdirSync, readlinkSync, renameSync, rmSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ensureDirSync, removeSync } from 'fs-extra';
-import { archiveMs, sha256 } from '../../host/files/archive';
+import { sha256, tarTimeoutMs } from '../../host/files/archive';
 import { findPaths } from '../../host/files/find';
-import { isSkipped } from '../../host/files/path-lookup';
-import { isBelow, isThere } from '../../host/files/paths';
+import { leadsIntoAny } from '../../host/files/path-lookup';
+import { entryExists, isBelow } from '../../host/files/paths';
 import { run, runOk } from '../../host/programs/run';
 import { flushStorage, removeEmptyParents } from '../../transfer/copy';
 
@@ -27,10 +27,10 @@ export interface ProtectedPaths {
 }
 
 /** Compares the extracted files with the host's. Only files and links are replaced; a directory keeps its owner and mode. @throws Error. */
-export async function changesFor(staging: string, { fixed, skipped }: ProtectedPaths): Promise<FileChanges> {
+export async function diffExtracted(staging: string, { fixed, skipped }: ProtectedPaths): Promise<FileChanges> {
   const changes: FileChanges = { created: [], replaced: [], refused: [] };
   const compare = async (path: string): Promise<void> => {
-    if (isSkipped(dirname(path), skipped) || isBelow(path, skipped)) return void changes.refused.push(path);
+    if (leadsIntoAny(dirname(path), skipped) || isBelow(path, skipped)) return void changes.refused.push(path);
     const [saved, own] = [lstatSync(staging + path), lstatSync(path, { throwIfNoEntry: false })];
     if (!own) changes.created.push(path);
     else if (saved.isDirectory() && (own.isDirectory() || isTrustedLink(path, own, skipped)))
@@ -46,7 +46,7 @@ export async function changesFor(staging: string, { fixed, skipped }: ProtectedP
 /** Only root's own links are followed. Another user's link could make root write that user's files into any directory. */
 function isTrustedLink(path: string, own: Stats, skipped: readonly string[]): boolean {
   if (!own.isSymbolicLink() || own.uid !== process.getuid?.()) return false;
-  return isSkipped(path, skipped) || (statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false);
+  return leadsIntoAny(path, skipped) || (statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false);
 }
 
 async function isSame(savedPath: string, saved: Stats, path: string, own: Stats): Promise<boolean> {
@@ -93,7 +93,7 @@ export async function rollBackFiles(
   for (const path of created) if (!(await isModified(path))) removeSync(path);
   for (const path of replaced) {
     rmSync(temporaryName(copies + path), { force: true });
-    if (isThere(copies + path) && !(await isModified(path))) {
+    if (entryExists(copies + path) && !(await isModified(path))) {
       await copy(copies + path, path, '--archive');
       await flushStorage(dirname(path));
       rmSync(copies + path);
@@ -112,6 +112,6 @@ async function copy(from: string, to: string, preserve: string, stop?: AbortSign
   const temporary = temporaryName(to);
   removeSync(temporary);
   const flags = ['--recursive', '--no-dereference', '--no-target-directory', preserve];
-  await runOk('cp', [...flags, from, temporary], { timeoutMs: archiveMs, stop });
+  await runOk('cp', [...flags, from, temporary], { timeoutMs: tarTimeoutMs, stop });
   renameSync(temporary, to);
 }

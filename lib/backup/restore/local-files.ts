@@ -4,8 +4,8 @@ import { ensureDirSync, removeSync } from 'fs-extra';
 import { type Message, sampleText, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { killExtraction, unpack, withScratchDirectory } from '../../host/files/archive';
-import { namesIn } from '../../host/files/local-file';
-import { freeName, isThere } from '../../host/files/paths';
+import { listDir } from '../../host/files/local-file';
+import { entryExists, unusedPath } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { shellWord } from '../../host/programs/shell-word';
 import { bytesText, freeSpace } from '../../host/storage/directory';
@@ -13,11 +13,11 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { webDirectories } from '../../services/web-configuration';
-import { foreignMounts } from '../../xcat/files/table-files';
+import { unrelatedMounts } from '../../xcat/files/table-files';
 import { homesOf } from '../../xcat/files/users';
 import { systemPaths } from '../selection';
-import { restoreOf } from './files';
-import { changesFor, type FileChanges, installFiles, type ProtectedPaths, rollBackFiles } from './install-files';
+import { restoreDetails } from './files';
+import { diffExtracted, type FileChanges, installFiles, type ProtectedPaths, rollBackFiles } from './install-files';
 
 const stateDirectory = '/var/lib/xcatha';
 const staging = join(stateDirectory, 'restoring');
@@ -38,14 +38,14 @@ export const localFiles: Step<LocalMemo> = {
   id: 'restore-local',
   name: 'the files outside the shared directory',
   title: ({ node }) => `${node} has the files that xCAT uses outside the shared directory`,
-  applies: (context) => restoreOf(context).backup?.files.includes('local.tar') ?? false,
+  applies: (context) => restoreDetails(context).backup?.files.includes('local.tar') ?? false,
 
   async check(context) {
     if (context.journal.isDone('restore-local')) return StepPlan.done('done by an earlier run');
-    const { path, backup } = restoreOf(context);
+    const { path, backup } = restoreDetails(context);
     const { size } = statSync(join(path, 'local.tar'));
     const free = await freeSpace(dirname(stateDirectory), Deadline.in(lookMs));
-    if (free.bytes < size && !isThere(staging))
+    if (free.bytes < size && !entryExists(staging))
       return StepPlan.impossible(
         `${stateDirectory} has ${bytesText(free.bytes)} free, local.tar needs ${bytesText(size)}: free some space`,
       );
@@ -77,7 +77,7 @@ export const localFiles: Step<LocalMemo> = {
     removeStaging();
     const modified = await rollBackFiles(changes, copies, since);
     if (modified.length === 0) return;
-    const former = isThere(copies) ? `; the former files are in ${copies}` : '';
+    const former = entryExists(copies) ? `; the former files are in ${copies}` : '';
     warn(`modified since they were restored, and left as they are: ${shortList(modified)}${former}`);
   },
 };
@@ -89,11 +89,11 @@ async function extractAndCompare(
   { stop, warn }: Pick<StepIo, 'stop' | 'warn'>,
 ): Promise<FileChanges> {
   const { node } = context;
-  const archive = join(restoreOf(context).path, 'local.tar');
+  const archive = join(restoreDetails(context).path, 'local.tar');
   await unpack(archive, top, 'names', stop);
   dropRootKeys(top);
   await disownUnknownUsers(top, context, warn);
-  const changes = await changesFor(top, limitsOf(context));
+  const changes = await diffExtracted(top, limitsOf(context));
   const { created, replaced, refused } = changes;
   if (replaced.length > 0) warn(`replaced on ${node}, with copies in ${copiesPlace(context)}: ${shortList(replaced)}`);
   if (refused.length > 0)
@@ -104,7 +104,7 @@ async function extractAndCompare(
 }
 
 function copiesPlace(context: SetupContext): string {
-  return freeName(join(stateDirectory, `replaced-by-${basename(restoreOf(context).path)}`));
+  return unusedPath(join(stateDirectory, `replaced-by-${basename(restoreDetails(context).path)}`));
 }
 
 /**
@@ -113,27 +113,27 @@ function copiesPlace(context: SetupContext): string {
  */
 function limitsOf(context: SetupContext): ProtectedPaths {
   const { directory, attachments, versions } = context;
-  const isSameXcat = restoreOf(context).backup?.versions.xcatVersion === versions.xcatVersion;
+  const isSameXcat = restoreDetails(context).backup?.versions.xcatVersion === versions.xcatVersion;
   return {
     fixed: [...systemPaths.filter((path) => path !== '/opt/xcat' || !isSameXcat), '/usr/share', ...webDirectories],
-    skipped: [...foreignMounts(directory), ...attachments.map(({ path }) => path)],
+    skipped: [...unrelatedMounts(directory), ...attachments.map(({ path }) => path)],
   };
 }
 
 /** Drops root's ssh keys, which a synclist or zone may name. They move with the management node and are restored from its records. */
 function dropRootKeys(top: string): void {
   const directory = join(top, 'root/.ssh');
-  for (const name of namesIn(directory)) if (/^\.?id_(rsa|ecdsa|ed25519)\b/.test(name)) rmSync(join(directory, name));
+  for (const name of listDir(directory)) if (/^\.?id_(rsa|ecdsa|ed25519)\b/.test(name)) rmSync(join(directory, name));
 }
 
 /** Gives root the files of users who have no account on this host, where their saved UID may belong to someone else. */
 async function disownUnknownUsers(top: string, context: SetupContext, warn: StepIo['warn']): Promise<void> {
-  const homes = Object.entries(restoreOf(context).backup?.siteFiles?.homes ?? {});
+  const homes = Object.entries(restoreDetails(context).backup?.siteFiles?.homes ?? {});
   const known = await homesOf(
     homes.map(([user]) => user),
     warn,
   );
-  for (const [user, home] of homes.filter(([name, place]) => !known.has(name) && isThere(top + place))) {
+  for (const [user, home] of homes.filter(([name, place]) => !known.has(name) && entryExists(top + place))) {
     await runOk('chown', ['--recursive', '--no-dereference', 'root:root', top + home]);
     const advice = remedy`create the account, then run ${{ command: `chown -R ${shellWord(`${user}:`)} ${shellWord(home)}` }}`;
     warn(warning(`${context.node} has no account ${user}, so root owns ${home}/.xcat`, advice));

@@ -4,14 +4,14 @@ import { remedy } from '../../findings/remedy';
 import type { StepId } from '../../journal/journal';
 import { needsActivation } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { isDataUsed, overwriteProblem } from '../../runner/used-data';
+import { mayHaveBeenWritten, overwriteProblem } from '../../runner/used-data';
 import { plan } from '../../setup/plan';
-import type { PlanOf } from '../../setup/setup';
+import type { PlanBuilder } from '../../setup/setup';
 import { addressPlan } from '../../setup/steps/address-change';
 import { planAttributes } from '../../setup/steps/attributes';
-import { isServerPath } from '../../xcat/layout';
-import { copyLocalData, localPathsContext, restoreFiles, restoreOf } from './files';
-import { gapWarnings, listMissing } from './gaps';
+import { isDatabaseServerPath } from '../../xcat/layout';
+import { copyLocalData, restoreDetails, restoreFiles, withOnlyLocalPaths } from './files';
+import { listMissingFilesStep, missingDataWarnings } from './gaps';
 import { startGroup, stopGroup, unrestoredResources } from './group';
 import { localFiles } from './local-files';
 import { csvDump, dumpReader, isSameServer, serverDump } from './tables';
@@ -20,7 +20,7 @@ import { csvDump, dumpReader, isSameServer, serverDump } from './tables';
 // data set id and its cluster configuration.
 
 const isNewPair = ({ registered }: SetupContext) => !registered;
-const isFromDump = (context: SetupContext) => restoreOf(context).backup === undefined;
+const isFromDump = (context: SetupContext) => restoreDetails(context).backup === undefined;
 
 function onlyIf(condition: (context: SetupContext) => boolean, step: Step): Step {
   return { ...step, applies: (context) => condition(context) && (step.applies?.(context) ?? true) };
@@ -33,7 +33,7 @@ function amended(step: Step, amend: (found: StepPlan, context: SetupContext) => 
 
 /** Refuses a step that replaces the tables, once a management node has used them. */
 async function unlessUsed(found: StepPlan, { journal, directory }: SetupContext): Promise<StepPlan> {
-  const overwrites = found.state === 'todo' && (await isDataUsed(journal));
+  const overwrites = found.state === 'todo' && (await mayHaveBeenWritten(journal));
   return overwrites ? StepPlan.impossible(overwriteProblem(directory)) : found;
 }
 
@@ -47,7 +47,7 @@ const variants: Partial<Record<StepId, (step: Step) => readonly Step[]>> = {
   shares: () => [],
   // No other node is active.
   admission: () => [],
-  links: (step) => [amended(serverDump, unlessUsed), step, amended(csvDump, unlessUsed), listMissing],
+  links: (step) => [amended(serverDump, unlessUsed), step, amended(csvDump, unlessUsed), listMissingFilesStep],
   // A backup's tables name the virtual addresses already, and come back unchanged.
   attributes: (step) => [
     { ...onlyIf(isFromDump, step), check: (context) => planAttributes(context, dumpReader(context)) },
@@ -64,7 +64,7 @@ export const restorePlan: readonly Step[] = [
 ];
 
 /** Chooses between a set-up and a restore. Every command that may meet an interrupted run has to know both. */
-export const planOf: PlanOf = ({ restore, former }) =>
+export const setupOrRestorePlan: PlanBuilder = ({ restore, former }) =>
   restore ? { steps: restorePlan, warnings: restoreWarnings } : { steps: former ? addressPlan : plan };
 
 /**
@@ -90,11 +90,11 @@ function withSavedKeys(step: Step): Step[] {
 /** What a restore does not bring back, or brings back differently. */
 export function restoreWarnings(context: SetupContext): Message[] {
   const { node, database, versions } = context;
-  const { backup } = restoreOf(context);
-  const own = localPathsContext(context)
+  const { backup } = restoreDetails(context);
+  const own = withOnlyLocalPaths(context)
     .attachments.map(({ path }) => path)
-    .filter((path) => !isServerPath(path, database));
-  const warnings: Message[] = gapWarnings(restoreOf(context), own, node);
+    .filter((path) => !isDatabaseServerPath(path, database));
+  const warnings: Message[] = missingDataWarnings(restoreDetails(context), own, node);
   if (!backup) {
     return [
       ...warnings,

@@ -2,14 +2,14 @@ import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import { serverDumps } from '../../database/server-dumps';
-import { installedAmong } from '../../features/units/preflight';
+import { filterInstalledUnits } from '../../features/units/preflight';
 import { type Finding, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { isBelow, trimSlash } from '../../host/files/paths';
 import { type Fact, requiredValue } from '../../inspection/fact';
 import { type Cluster, requiredCluster } from '../../inspection/facts/cluster';
 import type { Versions } from '../../inspection/facts/versions';
-import { siteQuestions } from '../../inspection/questions';
+import { factQueries } from '../../inspection/questions';
 import { Journal } from '../../journal/journal';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
@@ -17,15 +17,15 @@ import type { OptionTexts, SetupOptions } from '../../options';
 import { Refusal, refusalFor } from '../../runner/refusal';
 import { sharedServiceDirectories } from '../../services/data/directories';
 import { type CompletedOptions, completeOptions, type KnownOptions } from '../../setup/known-options';
-import { optionKey, readOptions, rowsWith } from '../../setup/read-options';
+import { optionKey, optionRowsWith, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import { existsOnStorage } from '../../transfer/copy';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import { standardPaths } from '../../xcat/layout';
 import type { BackupIndex } from '../format';
-import { planOf } from './plan';
-import { restoreProblem, runningProblem } from './rules';
-import { type Restore, type RestoreSource, restoredPaths } from './source';
+import { setupOrRestorePlan } from './plan';
+import { groupRunningProblem, restoreProblem } from './rules';
+import { type RestoreDetails, type RestoreSource, restoredPaths } from './source';
 
 // A restore is a set-up of the first node whose data comes from a backup. This turns its command line into the options of that set-up.
 
@@ -41,7 +41,7 @@ export async function restoreOptions(
   try {
     const cluster = await clusterNow();
     // Somebody has started the group on the complete data of a restore that was killed at its end.
-    if (runningProblem(cluster)) await closeFinishedRun(planOf);
+    if (groupRunningProblem(cluster)) await closeFinishedRun(setupOrRestorePlan);
     const completed = await completeOptions(given, await otherOptions(source, given, cluster));
     show(completed);
     const options = readOptions(completed.texts);
@@ -54,15 +54,15 @@ export async function restoreOptions(
 }
 
 async function clusterNow(): Promise<Cluster> {
-  return requiredCluster(await siteQuestions(Deadline.in(lookMs)).cluster());
+  return requiredCluster(await factQueries(Deadline.in(lookMs)).cluster());
 }
 
 /** Waits for the cluster to notice that the data is lost and to detach it, since it hides this node's local data. @throws Refusal. */
 async function awaitFailure(options: SetupOptions): Promise<void> {
-  const { manifest, ownFileSystem } = requiredValue(await siteQuestions(Deadline.in(lookMs), options).storage());
+  const { manifest, ownFileSystem } = requiredValue(await factQueries(Deadline.in(lookMs), options).storage());
   if (manifest || ownFileSystem !== undefined) return;
-  const isDown = async () => !attachedSet() && !runningProblem(await clusterNow());
-  if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !attachedSet()) return;
+  const isDown = async () => !usedDataSet() && !groupRunningProblem(await clusterNow());
+  if ((await waitUntil(isDown, Deadline.in(failureMs), 2000)) || !usedDataSet()) return;
   throw new Refusal([
     warning('the lost data is still attached on this node', remedy`stop it first: ${{ stop: groupId }}`),
   ]);
@@ -85,7 +85,7 @@ async function otherOptions(
   const isSameStorage = isSameDirectory && (drbd === undefined) === (given.drbd === undefined) && !given.device;
   const storage = isSameStorage ? Object.entries({ drbdAddresses, after, device, fstype, mountOptions }) : [];
   // Skip units that are not installed, so that xCAT can be restored before the site's other software.
-  const installed = await installedAmong(units, Deadline.in(lookMs));
+  const installed = await filterInstalledUnits(units, Deadline.in(lookMs));
   return {
     source: 'the backup',
     texts: { ...texts, ...Object.fromEntries(storage), ...(installed.length > 0 && { units: installed }) },
@@ -93,8 +93,8 @@ async function otherOptions(
 }
 
 /** Returns what an interrupted restore determined. The set-up refuses to resume it with a different source. @throws as examine. */
-async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<Restore> {
-  const site = siteQuestions(Deadline.in(lookMs), options);
+async function resume(source: RestoreSource, options: SetupOptions, journal: Journal): Promise<RestoreDetails> {
+  const site = factQueries(Deadline.in(lookMs), options);
   const [cluster, storage] = [requiredCluster(await site.cluster()), requiredValue(await site.storage())];
   // The node may have rebooted since.
   if (storage.ownFileSystem !== undefined && (options.drbd === undefined || registeredParameters(cluster.cib))) {
@@ -103,16 +103,16 @@ async function resume(source: RestoreSource, options: SetupOptions, journal: Jou
       `a run was interrupted, and ${options.directory} is on ${storage.ownFileSystem} now: ${advice}`,
     ]);
   }
-  return { shares: [], kept: [], records: [], ...(journal.options.restore as Restore | undefined), ...source };
+  return { shares: [], kept: [], records: [], ...(journal.options.restore as RestoreDetails | undefined), ...source };
 }
 
 /** @throws Refusal; Failure `storage-*`. */
-async function examine(source: RestoreSource, options: SetupOptions): Promise<Restore> {
+async function examine(source: RestoreSource, options: SetupOptions): Promise<RestoreDetails> {
   await awaitFailure(options);
   const { backup } = source;
   const { directory, database } = options;
   const deadline = Deadline.in(lookMs);
-  const site = siteQuestions(deadline, options);
+  const site = factQueries(deadline, options);
   const cluster = requiredCluster(await site.cluster());
   const registered = registeredParameters(cluster.cib)?.[shareddata.name];
   const set = requiredValue(await site.ownSet()) ?? (registered && backup?.set);
@@ -124,7 +124,7 @@ async function examine(source: RestoreSource, options: SetupOptions): Promise<Re
   const problem = restoreProblem({ options, cluster, storage, leftovers, hadDrbd: backup?.options.drbd !== undefined });
   const problems: (Finding | string)[] = problem ? [problem] : [];
   if (backup) problems.push(...differences(backup, options));
-  if (backup?.database === database) problems.push(...(await dumpProblems(source, site.versions)));
+  if (backup?.database === database) problems.push(...(await dumpVersionProblems(source, site.versions)));
   if (registered && set === undefined)
     problems.push(`${cluster.node} is not set up: run this on a node of ${groupId} that is`);
   if (problems.length > 0) throw new Refusal(problems);
@@ -142,7 +142,7 @@ async function examine(source: RestoreSource, options: SetupOptions): Promise<Re
 }
 
 /** Checks that the installed server can load the dump. Called before the first change, which may be formatting a disk. @throws Error. */
-export async function dumpProblems(
+export async function dumpVersionProblems(
   { path, backup }: RestoreSource,
   versions: () => Promise<Fact<Versions>>,
 ): Promise<string[]> {
@@ -155,7 +155,7 @@ export async function dumpProblems(
 
 /** Refuses changes to the options that the backup's data depends on. */
 function differences({ options: saved }: BackupIndex, options: SetupOptions): string[] {
-  return rowsWith('inData')
+  return optionRowsWith('inData')
     .map(([name]) => name)
     .filter((name) => options[name] !== undefined && options[name] !== saved[name])
     .map(

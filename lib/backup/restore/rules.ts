@@ -1,6 +1,6 @@
 import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
-import { registeredParameters, stoppedOnPurpose } from '../../cluster/state/group';
+import { disabledResourceIds, registeredParameters } from '../../cluster/state/group';
 import { isStarted } from '../../cluster/state/situation';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { readDrbdRecord } from '../../features/drbd/record';
@@ -35,7 +35,7 @@ export function restoreProblem(target: RestoreTarget): Finding | undefined {
     'move it away',
   );
   return (
-    runningProblem(cluster) ??
+    groupRunningProblem(cluster) ??
     unmountedProblem(target) ??
     (leftovers.length > 0 ? inTheWay : undefined) ??
     unmanagedProblem(cluster)
@@ -43,9 +43,9 @@ export function restoreProblem(target: RestoreTarget): Finding | undefined {
 }
 
 /** Refuses a restore while the management node runs. This asks the cluster, since the storage may be mounted on the other node only. */
-export function runningProblem({ cib, situation }: Cluster): Finding | undefined {
+export function groupRunningProblem({ cib, situation }: Cluster): Finding | undefined {
   const data = situation.resources.find(({ id }) => id === shareddata.name);
-  if (!data || !isStarted(data) || stoppedOnPurpose(cib).includes(groupId)) return undefined;
+  if (!data || !isStarted(data) || disabledResourceIds(cib).includes(groupId)) return undefined;
   return problem(
     `the management node runs on ${data.nodes.join(', ')} with its data`,
     remedy`if that data is lost, stop it first: ${{ stop: groupId }}`,

@@ -13,7 +13,7 @@ export interface RestoreSource {
 }
 
 /** A source, plus what the restore determined before it began. */
-export type Restore = RestoreSource & Omit<RestoreRequest, 'backup'>;
+export type RestoreDetails = RestoreSource & Omit<RestoreRequest, 'backup'>;
 
 /** The paths that come out of the backup. */
 export function restoredPaths({ backup }: RestoreSource): string[] {
@@ -50,7 +50,7 @@ function refuseSeveralPairs(directory: string, backups: readonly string[]): void
 }
 
 /** xCAT cannot work without these. */
-export const vitalTables = ['site', 'policy', 'nodelist'];
+export const requiredTables = ['site', 'policy', 'nodelist'];
 
 /** The files of a dump, by the names of their tables. Throws system errors. */
 export function dumpedTables(directory: string): Map<string, string> {
@@ -61,7 +61,7 @@ export function dumpedTables(directory: string): Map<string, string> {
 async function openDump(path: string): Promise<RestoreSource> {
   const tables = dumpedTables(path);
   if (tables.size === 0) throw new Refusal([`${path} holds neither a backup of xcatha-setup nor a dump of dumpxCATdb`]);
-  const problems = vitalTables.filter((table) => !tables.has(table)).map((table) => `${table}.csv is missing`);
+  const problems = requiredTables.filter((table) => !tables.has(table)).map((table) => `${table}.csv is missing`);
   for (const [table, file] of tables) {
     const problem = csvProblem(await CsvScan.ofFile(file), table);
     if (problem !== undefined) problems.push(`${table}.csv ${problem}`);
@@ -79,7 +79,7 @@ function csvProblem({ head, hasNul, isCut, rows }: CsvScan, table: string): stri
   if (!/^#[\w"]+(,[\w"]+)*[^\S\n]*(\n|$)/.test(head))
     return 'must have only the names of the columns in its first line, separated by commas';
   if (isCut) return 'ends in the middle of a row';
-  return table !== 'nodelist' && vitalTables.includes(table) && rows === 0 ? 'has no rows' : undefined;
+  return table !== 'nodelist' && requiredTables.includes(table) && rows === 0 ? 'has no rows' : undefined;
 }
 
 /** Enough to hold the header line of any table. */

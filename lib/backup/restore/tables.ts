@@ -2,24 +2,24 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentEnvironment, runAgent } from '../../cluster/change/agent-run';
 import { shareddata } from '../../cluster/configuration/resources';
-import { provisionFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisions';
 import { serverDumps } from '../../database/server-dumps';
 import { unpack } from '../../host/files/archive';
 import { failureCause } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { readOwnTable } from '../../inspection/facts/own-xcat';
+import { readLocalTable } from '../../inspection/facts/own-xcat';
 import { stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { links, trialSetting } from '../../setup/steps/activation';
-import { accessAt, clientAddresses } from '../../setup/steps/database';
+import { attachStep, trialAgentEnvironment } from '../../setup/steps/activation';
+import { accountAccess, clientAddresses } from '../../setup/steps/database';
 import { parseTable, xcat } from '../../xcat/client';
 import { type DatabaseEngine, xcatdUnit } from '../../xcat/layout';
 import type { TableReader } from '../../xcat/references/corrections';
 import { logTables, tableNames } from '../../xcat/tables';
-import { restoreOf } from './files';
-import { CsvScan, dumpedTables, vitalTables } from './source';
+import { restoreDetails } from './files';
+import { CsvScan, dumpedTables, requiredTables } from './source';
 
 const lookMs = 60_000;
 const serverMs = 1_800_000;
@@ -29,24 +29,24 @@ const tableMs = 3600_000;
 export function isSameServer(context: SetupContext): boolean {
   const here = context.versions;
   // Earlier releases recorded no version of MariaDB on Enterprise Linux 8.
-  const { distribution, databaseVersion = here.databaseVersion } = restoreOf(context).backup?.versions ?? {};
+  const { distribution, databaseVersion = here.databaseVersion } = restoreDetails(context).backup?.versions ?? {};
   return distribution === here.distribution && databaseVersion === here.databaseVersion;
 }
 
 /** Loads a backup's dump into a server that runs on the copy of this node's data directory. xcatd does not start without it. */
 export const serverDump: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
-  ...links,
+  ...attachStep,
   id: 'restore-database',
   name: 'the database of the backup',
   title: ({ database }) => `the dump is loaded into ${database}`,
-  applies: (context) => context.database !== 'sqlite' && restoreOf(context).backup !== undefined,
+  applies: (context) => context.database !== 'sqlite' && restoreDetails(context).backup !== undefined,
 
   async check(context) {
     if (context.journal.isDone('restore-database')) return StepPlan.done('loaded by an earlier run');
     const load = `start ${context.database} on ${context.directory}, and load database.sql`;
     if (!isSameServer(context)) return StepPlan.todo(load);
-    const { serverUnit, files } = restoreOf(context).backup ?? {};
-    const here = await provisionFor(context.database)
+    const { serverUnit, files } = restoreDetails(context).backup ?? {};
+    const here = await provisionerFor(context.database)
       ?.before(Deadline.in(lookMs))
       .catch(() => undefined);
     if (files?.includes('server.tar') && here && here.unit !== serverUnit)
@@ -56,9 +56,9 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
 
   async run({ context, note, stop, warn }) {
     const { database, directory, address } = context;
-    const { path, backup } = restoreOf(context);
+    const { path, backup } = restoreDetails(context);
     if (database === 'sqlite') return;
-    const [provision, setting] = [provisionFor(database), trialSetting(context)];
+    const [provision, setting] = [provisionerFor(database), trialAgentEnvironment(context)];
     await note({ database, setting });
     // This also ends a load left running by a killed run.
     await stopServices(database);
@@ -76,7 +76,7 @@ export const serverDump: Step<{ readonly database: DatabaseEngine; readonly sett
         await provision.start(server, deadline);
       }
     }
-    const wanted = accessAt(address.ip, await clientAddresses(deadline));
+    const wanted = accountAccess(address.ip, await clientAddresses(deadline));
     await provision.open(wanted, server, deadline);
     await provision.admit(wanted, deadline);
   },
@@ -90,12 +90,14 @@ function otherUnitWarning(saved: string | undefined): string {
 export const csvDump: Step = {
   id: 'restore-tables',
   name: 'the tables of the dump',
-  title: (context) => `xCAT has the tables of ${restoreOf(context).path}`,
-  applies: (context) => restoreOf(context).backup === undefined,
+  title: (context) => `xCAT has the tables of ${restoreDetails(context).path}`,
+  applies: (context) => restoreDetails(context).backup === undefined,
 
   async check(context) {
     if (context.journal.isDone('restore-tables')) return StepPlan.done('loaded by an earlier run');
-    const plan = StepPlan.todo(`tabrestore ${dumpedTables(restoreOf(context).path).size} tables, and count their rows`);
+    const plan = StepPlan.todo(
+      `tabrestore ${dumpedTables(restoreDetails(context).path).size} tables, and count their rows`,
+    );
     const warnings = await tableDifferences(context).catch((error: unknown) => [
       `cannot tell yet which tables the dump lacks: ${messageOf(error)}`,
     ]);
@@ -104,10 +106,10 @@ export const csvDump: Step = {
 
   async run({ context, stop, warn }) {
     for (const difference of await tableDifferences(context)) warn(difference);
-    for (const [table, file] of dumpedTables(restoreOf(context).path)) {
+    for (const [table, file] of dumpedTables(restoreDetails(context).path)) {
       await restoreTable(table, file, stop).catch((error: unknown) => {
         const text = `table ${table} was not restored: ${messageOf(error)}`;
-        if (stop.aborted || vitalTables.includes(table)) throw new Error(text);
+        if (stop.aborted || requiredTables.includes(table)) throw new Error(text);
         warn(text);
       });
     }
@@ -116,7 +118,7 @@ export const csvDump: Step = {
 
 /** Describes the tables that only the dump has, or only this node's xCAT. @throws as tableNames. */
 async function tableDifferences(context: SetupContext): Promise<string[]> {
-  const dumped = dumpedTables(restoreOf(context).path);
+  const dumped = dumpedTables(restoreDetails(context).path);
   const known = await tableNames(Deadline.in(tableMs), unitProcesses(xcatdUnit).length === 0);
   const absent = known.filter((table) => !dumped.has(table));
   const unknown = [...dumped.keys()].filter((table) => ![...known, ...logTables].includes(table));
@@ -128,10 +130,10 @@ async function tableDifferences(context: SetupContext): Promise<string[]> {
 
 /** Returns a reader of the tables as they will be: from the dump, or else from this node's xCAT. */
 export function dumpReader(context: SetupContext): TableReader {
-  const dumped = dumpedTables(restoreOf(context).path);
+  const dumped = dumpedTables(restoreDetails(context).path);
   return async (table, deadline) => {
     const file = dumped.get(table);
-    return file === undefined ? readOwnTable(table, deadline) : parseTable(readFileSync(file, 'utf8'));
+    return file === undefined ? readLocalTable(table, deadline) : parseTable(readFileSync(file, 'utf8'));
   };
 }
 

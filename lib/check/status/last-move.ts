@@ -1,10 +1,10 @@
-import { groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
+import { groupStarts, latestOperation, type OperationRecord, operations } from '../../cluster/state/history';
 import {
   type ClusterLog,
   clusterLog,
+  type LogEvent,
   logDelaySeconds,
   mergeHistory,
-  type Notice,
   reasonCompleter,
 } from '../../cluster/state/log';
 import type { FencingEvent } from '../../cluster/state/situation';
@@ -53,7 +53,7 @@ const fencingSeconds = 300;
 /** The longest delay from a failure or a move request to the first stop. The cluster reacts immediately. */
 const causeSeconds = 30;
 /** The reasons why a healthy group leaves a node, by kind of log notice. */
-const departures: Partial<Record<Notice['what'], string>> = {
+const departures: Partial<Record<LogEvent['what'], string>> = {
   standby: 'was put in standby',
   leaving: 'was shut down cleanly, or Pacemaker was stopped there',
   unreachable: 'could not reach the network',
@@ -102,7 +102,7 @@ export function lastMove(
   history: readonly OperationRecord[],
   fencing: readonly FencingEvent[],
   active: string,
-  notices: readonly Notice[] = [],
+  notices: readonly LogEvent[] = [],
   members: readonly string[] = [],
   logNode = 'this node',
 ): LastMove | undefined {
@@ -115,7 +115,7 @@ export function lastMove(
   const is = (one: OperationRecord, task: string, resource: string) => one.task === task && one.resource === resource;
   // The log has a gap before Pacemaker started on this node, during which the group may have run anywhere.
   const began = notices.findLast((one) => one.what === 'began' && one.at <= at && one.at >= at - windowSeconds);
-  const previous = latest(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
+  const previous = latestOperation(own.filter((one) => is(one, 'start', first) && one.code === 0 && one.ended < at));
   // If this node was down at the time of the start, the active node may have been restarted too.
   const rejoin = notices.find((one) => one.what === 'began' && one.at > at);
   const restart = (rejoin && unloggedJoin(active, at, history, notices)) ?? 0;
@@ -136,10 +136,10 @@ export function lastMove(
   };
   // After a longer pause the group may have run on a node whose history is gone.
   const mayCount = ({ node, ended }: OperationRecord) => node !== active || ended >= at - pauseSeconds;
-  const stop = latest(
+  const stop = latestOperation(
     own.filter((one) => is(one, 'stop', first) && before(one.since) && wasThere(one.node) && mayCount(one)),
   );
-  const here = latest(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
+  const here = latestOperation(failures.filter((one) => one.node === active && one.task !== 'start' && mayCount(one)));
   // A stop or a failure after a fencing shows that the group has run again since, so that fencing is not the cause.
   const since = Math.max(at - fencingSeconds, previous?.since ?? 0, stop?.since ?? 0, here?.since ?? 0);
   const hasJoinedAfter = (time: number) => notices.some((one) => one.what === 'began' && one.at > time);
@@ -172,7 +172,7 @@ export function lastMove(
   }
   // A failure here after the last stop means that the group had already arrived, and was then restarted in place.
   const restarted = here !== undefined && here.since > (stop?.since ?? 0);
-  const elsewhere = latest(failures.filter(({ node }) => node !== active));
+  const elsewhere = latestOperation(failures.filter(({ node }) => node !== active));
   // The group left this node, and came back because it could not start on the other one.
   const cameBack = stop?.node === active && elsewhere !== undefined && elsewhere.since > stop.since;
   if (stop && !restarted && !cameBack) {
@@ -181,7 +181,7 @@ export function lastMove(
   }
   if (here) return move(active, `restarted in place: ${failureText(here)}`, [failed(here)]);
   if (elsewhere) return move(undefined, failureText(elsewhere), [failed(elsewhere)]);
-  if (registered) return withoutDns(move(undefined, 'first start after the set-up', []));
+  if (registered) return withoutDnsEvent(move(undefined, 'first start after the set-up', []));
   const logStart = rejoin ?? began;
   const gap = logStart
     ? `before Pacemaker started on ${logNode} (${localTime(logStart.at)})`
@@ -197,7 +197,7 @@ function unloggedJoin(
   node: string,
   at: number,
   history: readonly OperationRecord[],
-  notices: readonly Notice[],
+  notices: readonly LogEvent[],
 ): number | undefined {
   // The log adds earlier probes of xcatha's own resources.
   const probes = history.filter(
@@ -214,12 +214,12 @@ function unloggedJoin(
  * Removes the DNS event. Starting xcat-network provides no DNS if named is not in use, nor at the first start, before xCAT has configured
  * it.
  */
-export function withoutDns(move: LastMove): LastMove {
+export function withoutDnsEvent(move: LastMove): LastMove {
   return { ...move, course: move.course.filter(({ event }) => event !== 'DNS') };
 }
 
 /** Returns the fencing events in the log, newest first. The log keeps those that `stonith_admin --cleanup --history` removes. */
-function loggedFencing(notices: readonly Notice[]): FencingEvent[] {
+function loggedFencing(notices: readonly LogEvent[]): FencingEvent[] {
   return notices
     .toReversed()
     .flatMap(({ what, subject: target, at, details: [action = '', by = '', client = ''] = [] }) =>
@@ -249,7 +249,7 @@ const activeReason = /^\S+ is thought to be active there.*/;
 function explainFencing(
   event: FencingEvent,
   history: readonly OperationRecord[],
-  notices: readonly Notice[],
+  notices: readonly LogEvent[],
 ): [from: string | undefined, why: string, beginning: readonly MoveEvent[]] {
   const { target, action, by, client } = event;
   const whole = epochSecondsOf(event.at);
@@ -259,7 +259,7 @@ function explainFencing(
   // A confirmation may come hours after the loss.
   const joined = ofTarget.findLast(({ what }) => what === 'joined')?.at ?? 0;
   const isRelated = (time: number) => (isConfirmation(event) ? time > joined : isShortlyBefore(time, at));
-  const noticeOf = (what: Notice['what']) => ofTarget.findLast((one) => one.what === what && isRelated(one.at));
+  const noticeOf = (what: LogEvent['what']) => ofTarget.findLast((one) => one.what === what && isRelated(one.at));
   const failure = failureBehind(target, at, history);
   const reason = wasUnseen(target, at, notices) ? unseenReason : noticeOf('unclean')?.details?.[0];
   // Every fenced node is logged as lost, so that is the cause only if nothing else is on record, and the node did not ask itself.
@@ -279,7 +279,7 @@ function explainFencing(
 }
 
 /** Whether a node had not joined between the start of Pacemaker here and time `at`. The scheduler does not always log that reason. */
-function wasUnseen(node: string, at: number, notices: readonly Notice[]): boolean {
+function wasUnseen(node: string, at: number, notices: readonly LogEvent[]): boolean {
   const before = notices.filter((one) => one.at <= at);
   const began = before.findLast(({ what }) => what === 'began');
   const lost = before.findLast((one) => one.what === 'lost' && one.subject === node && one.at >= (began?.at ?? 0));
@@ -294,7 +294,7 @@ function failureBehind(target: string, at: number, history: readonly OperationRe
   const isCause = ({ node, task, reason }: OperationRecord) =>
     (node === target && task === 'stop') || reason.startsWith(`[owned] ${target} may still write`);
   // The fencing history has whole seconds.
-  return latest(history.filter((one) => hasFailed(one) && isCause(one) && isShortlyBefore(one.ended, at + 1)));
+  return latestOperation(history.filter((one) => hasFailed(one) && isCause(one) && isShortlyBefore(one.ended, at + 1)));
 }
 
 function isShortlyBefore(time: number, fencedAt: number): boolean {
@@ -307,12 +307,12 @@ function explainDeparture(
   to: string,
   history: readonly OperationRecord[],
   failures: readonly OperationRecord[],
-  notices: readonly Notice[],
+  notices: readonly LogEvent[],
 ): [why: string, beginning: readonly MoveEvent[]] {
   const asked = firstStopOf(history, stop);
   // The cause lies just before the first stop: a later event cannot have triggered it, and an older one had already been handled.
   const isCause = (time: number) => time <= asked.since + 1 && time >= asked.since - causeSeconds;
-  const failure = latest(failures.filter(({ node, ended }) => node === stop.node && isCause(ended)));
+  const failure = latestOperation(failures.filter(({ node, ended }) => node === stop.node && isCause(ended)));
   const request = notices.findLast((one) => isCause(one.at) && requestText(one, stop.node, to) !== undefined);
   const stopped = moveEventOf('stopped', stop);
   if (failure && !(request && request.at > failure.ended)) return [failureText(failure), [failed(failure), stopped]];
@@ -325,12 +325,14 @@ function explainDeparture(
 /** Returns the first stop in the unbroken sequence of stops that ends with `next`. */
 function firstStopOf(history: readonly OperationRecord[], next: OperationRecord): OperationRecord {
   const own = history.filter(({ node }) => node === next.node);
-  const before = latest(own.filter(({ task, since }) => since < next.since && (task === 'stop' || task === 'start')));
+  const before = latestOperation(
+    own.filter(({ task, since }) => since < next.since && (task === 'stop' || task === 'start')),
+  );
   return before?.task === 'stop' && next.since - before.ended < causeSeconds ? firstStopOf(history, before) : next;
 }
 
 /** Describes how a notice explains a move. Returns undefined if it does not. */
-function requestText({ what, subject }: Notice, from: string, to: string): string | undefined {
+function requestText({ what, subject }: LogEvent, from: string, to: string): string | undefined {
   const leadsAway = (subject.startsWith('cli-prefer-') && from !== to) || subject.endsWith(`-on-${from}`);
   if (what === 'constraint') return leadsAway ? `moved by an administrator (${subject})` : undefined;
   if (what === 'joined') return subject === to ? `${to} had just come back` : undefined;

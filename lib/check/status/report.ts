@@ -1,55 +1,55 @@
-import { isBesideGroup } from '../../cluster/configuration/followers';
+import { isUngroupedCoreId } from '../../cluster/configuration/followers';
 import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { storageIds } from '../../cluster/state/dependencies';
 import { groupFailures } from '../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
-import { groupStarts, latest, type OperationRecord, operations } from '../../cluster/state/history';
+import { groupStarts, latestOperation, type OperationRecord, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
-import { failedText, isInTransition, type NodeStatus, whyUnknown } from '../../cluster/state/situation';
+import { failedActionText, isInTransition, type NodeStatus, whyUnknown } from '../../cluster/state/situation';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
 import { type Finding, headed, mergeFindings } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { isActive } from '../../host/programs/units';
-import { leaseWaits } from '../../host/storage/delays';
-import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { nfsLeaseWaitTexts } from '../../host/storage/delays';
+import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { siteSettings } from '../../inspection/facts/own-xcat';
 import { requireXcatd } from '../../inspection/facts/xcat';
-import { isGroupInTransition, isMountedElsewhere, settingsOrSkip, siteQuestions } from '../../inspection/questions';
-import { unlistedFinding, unlistedNodes } from '../../inspection/rules/cluster';
+import { factQueries, isGroupInTransition, isMountedElsewhere, settingsOrSkip } from '../../inspection/questions';
+import { notInCorosyncFinding, unlistedNodes } from '../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../inspection/rules/failed-devices';
-import { type OwnRuns, unfinishedRun } from '../../inspection/rules/host';
+import { type SetupRunFacts, unfinishedRun } from '../../inspection/rules/host';
 import { probeFinding } from '../../inspection/rules/placement-causes';
 import {
-  copyFinding,
   isAvailable,
-  outdatedSurvivor,
+  outdatedReplicaFinding,
+  replicaFinding,
   replicaNodes,
   replicationReport,
 } from '../../inspection/rules/replication';
 import { groupCleanup } from '../../inspection/rules/running';
 import {
+  failoverTargets,
   nodeFinding,
   shutdownLockFinding,
-  successors,
   takeoverObstacles,
 } from '../../inspection/rules/takeover-obstacles';
-import { startObstacles, unfinishedData } from '../../inspection/rules/unfinished-data';
+import { startObstacles, unfinishedSetupFinding } from '../../inspection/rules/unfinished-data';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { fencingState } from '../../pacemaker/cib';
 import { distinctEvents, isConfirmation } from '../../pacemaker/fencing/history';
 import { readFencing } from '../../pacemaker/fencing/topology';
 import { localTime, localTimeOf } from '../../pacemaker/time';
-import { verdictQuestions } from '../../readiness/check';
-import { retryUnderWay } from '../../services/actions/with-retries';
+import { verdictFactQueries } from '../../readiness/check';
+import { currentRetryText } from '../../services/actions/with-retries';
 import { packagesText } from '../../services/required/required-services';
 import { unbootedNodes } from '../../xcat/client';
 import { lastBackupFile } from '../../xcat/records/last-backup';
-import { findStuckBoots, hostClock, stuckBootReport } from '../stuck-boots';
+import { findStuckBoots, stuckBootReport, timeAndTimeZone } from '../stuck-boots';
 import { withWholeReasons } from '../whole-reasons';
-import { publishedMoves, recordedMove, withoutDns } from './last-move';
+import { publishedMoves, recordedMove, withoutDnsEvent } from './last-move';
 
 /** The overall timeout for gathering the status. */
 const statusMs = 45_000;
@@ -72,14 +72,14 @@ export type StatusFacts = Awaited<ReturnType<typeof statusFacts>>;
 /** Gathers the facts for the status, and changes nothing. Only `withBoots` sends a request to xcatd. Never throws. */
 export async function statusFacts({ withBoots = false } = {}) {
   const deadline = Deadline.in(statusMs);
-  const site = siteQuestions(deadline);
+  const site = factQueries(deadline);
   const { cluster, registered, storage } = site;
   /** The cluster's log on this node. */
   const log = once(async () => {
     const here = valueIfKnown(await cluster());
     return here ? clusterLog(here.cib, new Date()) : emptyLog;
   });
-  const facts = await answersTo({
+  const facts = await runQueries({
     cluster,
     settings: registered,
     storage,
@@ -92,10 +92,10 @@ export async function statusFacts({ withBoots = false } = {}) {
     corosync: site.corosync,
     fenceTraits: site.fenceTraits,
     forecast: site.forecast,
-    ...verdictQuestions(site, deadline),
+    ...verdictFactQueries(site, deadline),
     /** What an agent on this node is retrying. */
-    retrying: fact(retryUnderWay),
-    leaseWaits: fact(leaseWaits),
+    retrying: fact(currentRetryText),
+    leaseWaits: fact(nfsLeaseWaitTexts),
     isRetryTimerActive: fact(() => isActive('xcatha-retry.timer', Deadline.in(statusMs))),
     lastBackup: once(async () => {
       const directory = valueIfKnown(await storage())?.manifest && (await registered())?.directory;
@@ -109,7 +109,7 @@ export async function statusFacts({ withBoots = false } = {}) {
     stuckBoots: fact(async () => {
       if (!withBoots) throw new NotApplicable('xCAT was not asked');
       return findStuckBoots(valueIfKnown(await cluster()), {
-        ...hostClock(),
+        ...timeAndTimeZone(),
         log,
         async site() {
           // Start no second child on storage that hangs.
@@ -184,7 +184,7 @@ export function buildStatusReport(found: StatusFacts) {
     replication: facts?.replications.map((one) => replicationReport(facts, one)) ?? [],
     /** Why the shared directory cannot be read, if it cannot. */
     storageProblem: settings && !('known' in storage) ? storage.why : undefined,
-    lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDns(move) : move,
+    lastMove: move && running && !running.some(({ name }) => name === 'named') ? withoutDnsEvent(move) : move,
     /** Compute nodes that the last outage may have left stuck. They are no fault of the management node, and leave the exit code alone. */
     stuckBoots: stuckBootReport(found.stuckBoots),
     /** Known only if this node can read the shared directory. */
@@ -196,7 +196,7 @@ export function buildStatusReport(found: StatusFacts) {
     degraded: degraded.map(({ resource, node, reason }) => `${resource} on ${node}: ${reason}`),
     /** Actions that have failed since the last cleanup. */
     failures: [
-      ...failed.map((one) => `${localTimeOf(one.at)}: ${failedText(one)}`),
+      ...failed.map((one) => `${localTimeOf(one.at)}: ${failedActionText(one)}`),
       ...(facts ? overwrittenFailures(facts, history) : []),
     ],
     /** What blocks the cluster, such as an agent that is retrying or an administrator's setting. */
@@ -234,14 +234,14 @@ function isStopped(
 function overwrittenFailures(cluster: Cluster, history: readonly OperationRecord[]): string[] {
   const failures = history.filter(({ reason, code }) => reason !== '' && code !== ReturnCode.degraded);
   const lines = groupFailures(cluster).counts.flatMap(({ resource, node }) => {
-    const last = latest(failures.filter((one) => one.resource === resource && one.node === node));
+    const last = latestOperation(failures.filter((one) => one.resource === resource && one.node === node));
     return last ? [`${localTime(last.since)}: ${last.task} of ${resource} on ${node}: ${last.reason}`] : [];
   });
   return [...new Set(lines)];
 }
 
 /** An interrupted run of xcatha-setup, which continues only when it is started again. */
-function interruptedRun(runs: OwnRuns): Note[] {
+function interruptedRun(runs: SetupRunFacts): Note[] {
   if (runs.atWork !== undefined || !('known' in runs.removing && 'known' in runs.unfinished)) return [];
   const run = unfinishedRun(runs);
   return run ? [run] : [];
@@ -249,7 +249,7 @@ function interruptedRun(runs: OwnRuns): Note[] {
 
 function startOf(history: readonly OperationRecord[], resource: string, node: string): number | undefined {
   const isOwnStart = (one: OperationRecord) => one.resource === resource && one.node === node && one.task === 'start';
-  const start = isBesideGroup(resource) ? latest(history.filter(isOwnStart)) : undefined;
+  const start = isUngroupedCoreId(resource) ? latestOperation(history.filter(isOwnStart)) : undefined;
   return (start ?? groupStarts(history, node).find((one) => one.resource === resource))?.ended;
 }
 
@@ -272,14 +272,17 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
   const { resources, activeNode, absentNode } = cluster.situation;
   const { failed } = groupFailures(cluster);
   const hasGivenUp =
-    !(activeNode ?? absentNode) && !isGroupInTransition(cluster) && failed.length > 0 && !outdatedSurvivor(cluster);
+    !(activeNode ?? absentNode) &&
+    !isGroupInTransition(cluster) &&
+    failed.length > 0 &&
+    !outdatedReplicaFinding(cluster);
   const givenUp = {
     evidence: 'not all resources are started, after failures',
     remedy: remedy`repair the cause; then, to let the cluster try again, clear the fail counts: ${groupCleanup(cluster)}`,
   };
   const general = [
     ...startObstacles(cluster, found),
-    ...unlistedNodes(cluster, found.corosync ?? '').map(unlistedFinding),
+    ...unlistedNodes(cluster, found.corosync ?? '').map(notInCorosyncFinding),
     ...fencingGaps(cluster, found),
     ...failedDeviceFindings(cluster),
   ];
@@ -289,7 +292,7 @@ function notesOf(cluster: Cluster, found: StatusFacts): Note[] {
     ...general,
     ...(lock ? [lock] : []),
     ...unitFindings(cluster),
-    ...(hasGivenUp && !unfinishedData(cluster, found) ? [givenUp] : []),
+    ...(hasGivenUp && !unfinishedSetupFinding(cluster, found) ? [givenUp] : []),
     ...(activeNode !== undefined ? [] : cluster.clusterNodes.flatMap((node) => probeFinding(cluster.cib, node) ?? [])),
     ...movesInEffect(cluster.cib).map((constraint) => moveNote(constraint, cluster)),
     ...(stuck ? [stuck] : []),
@@ -304,7 +307,7 @@ function whyNoSuccessor(cluster: Cluster, { forecast }: StatusFacts, said: reado
   const { activeNode } = cluster.situation;
   if (activeNode === undefined || !forecast) return undefined;
   const isNew = ({ evidence }: Finding) => !said.some((note) => note.evidence === evidence);
-  const { fit, why } = successors(cluster, activeNode, (node) =>
+  const { fit, why } = failoverTargets(cluster, activeNode, (node) =>
     takeoverObstacles(cluster, forecast, node).filter(isNew),
   );
   if (fit.length > 0) return undefined;
@@ -326,7 +329,7 @@ function storageNotes(cluster: Cluster, said: Finding | undefined): Note[] {
     return [{ evidence: `it starts when its storage is up: ${texts.join(', ')}` }];
   }
   const findings = replicaNodes(cluster)
-    .flatMap((node) => (isAvailable(cluster, node) && copyFinding(cluster, node)) || [])
+    .flatMap((node) => (isAvailable(cluster, node) && replicaFinding(cluster, node)) || [])
     .filter(({ evidence }) => !said?.evidence.includes(evidence));
   return findings.length > 0 ? [mergeFindings(...findings)] : [];
 }

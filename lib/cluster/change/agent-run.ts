@@ -63,11 +63,11 @@ export async function runAgent(
   const fine: readonly (ReturnCode | undefined)[] =
     action === 'monitor' ? [ReturnCode.success, ReturnCode.notRunning, ReturnCode.degraded] : [ReturnCode.success];
   if (code !== undefined && fine.includes(code)) return code;
-  throw new Failure('agent-failed', reasonIn(result.stderr) ?? failureText(result));
+  throw new Failure('agent-failed', parseExitReason(result.stderr) ?? failureText(result));
 }
 
 /** Returns the agent's exit reason, without the `ocf-exit-reason:` prefix. */
-export function reasonIn(stderr: string): string | undefined {
+export function parseExitReason(stderr: string): string | undefined {
   const mark = 'ocf-exit-reason:';
   const line = stderr.split('\n').findLast((candidate) => candidate.startsWith(mark));
   return line?.slice(mark.length);

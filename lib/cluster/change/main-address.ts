@@ -1,4 +1,4 @@
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import { xmlAttribute } from '../../ocf/xml';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import { constraints, findResource, primitives } from '../../pacemaker/cib';
@@ -23,7 +23,7 @@ export interface MainAddress {
  */
 export async function setMainAddress(
   main: MainAddress,
-  other: Pick<HeldAddress, 'ip' | 'prefix'>,
+  other: Pick<NicAddress, 'ip' | 'prefix'>,
   isKept: boolean,
 ): Promise<void> {
   const cib = await queryCib();
@@ -55,7 +55,7 @@ export async function setMainAddress(
  * transition is aborted halfway. The score is above that of --prefer and below the stickiness, so one that a killed run leaves behind moves
  * nothing. @throws Failure `cluster-*`; as `restart`.
  */
-export async function withGroupKeptOn(node: string, restart: () => Promise<void>): Promise<void> {
+export async function withGroupPinnedTo(node: string, restart: () => Promise<void>): Promise<void> {
   const location = `<rsc_location id="${groupId}-restarts-here" rsc="${groupId}" node="${xmlAttribute(node)}" score="75"/>`;
   await runToolOk('cibadmin', ['--modify', '--xml-text', `<constraints>${location}</constraints>`], {});
   try {
@@ -66,13 +66,13 @@ export async function withGroupKeptOn(node: string, restart: () => Promise<void>
 }
 
 /** The parameters of the resource that holds the other address. */
-export function besideParameters({ ip, prefix }: Pick<HeldAddress, 'ip' | 'prefix'>): Record<string, string> {
+export function extraVipParameters({ ip, prefix }: Pick<NicAddress, 'ip' | 'prefix'>): Record<string, string> {
   return { ip, cidr_netmask: String(prefix), set_hostname: 'false', set_nameserver: 'false' };
 }
 
 /** Unlike other further addresses it starts after the main one, whose stop may be about to remove the same address. */
-function besideXml(id: string, address: Pick<HeldAddress, 'ip' | 'prefix'>): string {
-  const pairs = Object.entries(besideParameters(address)).map(
+function besideXml(id: string, address: Pick<NicAddress, 'ip' | 'prefix'>): string {
+  const pairs = Object.entries(extraVipParameters(address)).map(
     ([name, value]) => `<nvpair id="${id}-${name}" name="${name}" value="${value}"/>`,
   );
   return `<configuration>

@@ -5,7 +5,7 @@ import { type Connectivity, pingId } from '../configuration/model';
 const formerName = 'pingd';
 
 /** Adapts the ping resource to this cluster, in which an administrator may have renamed its clone. */
-export function adaptPing(wanted: Connectivity, cib: Cib): Connectivity {
+export function withPingCloneId(wanted: Connectivity, cib: Cib): Connectivity {
   const around = findResource(cib, pingId)?.parent;
   return {
     ...withSiteAttribute(wanted, cib),

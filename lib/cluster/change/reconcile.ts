@@ -9,39 +9,39 @@ import {
   findResource,
   isFalse,
   nvpairsOf,
+  nvsetsWithoutRules,
   propertyEntry,
-  unconditionalSets,
   valuesOf,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { arbiterId, everyNode } from '../../pacemaker/fencing/devices';
-import { isFollowerId } from '../configuration/followers';
+import { anyTarget, arbiterId } from '../../pacemaker/fencing/devices';
+import { isColocatedId } from '../configuration/followers';
 import {
   type Arbiter,
   banInfix,
   type ClusterModel,
-  type Companion,
   type Constraint,
-  companionsOf,
   type FenceDevice,
   failureMeta,
   groupId,
+  type Nvpair,
+  type NvpairSet,
+  nvpairSet,
   type Operation,
   provider,
   type Registration,
   type Resource,
-  type Setting,
-  type SettingSet,
-  settingSet,
   sortedByName,
+  type UngroupedResource,
+  ungroupedResources,
 } from '../configuration/model';
 import { services, shareddata } from '../configuration/resources';
-import { arbiterResources, type Edits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
+import { arbiterResources, type CibEdits, editDevices, editFailureTimeouts, editLevels } from '../fencing/edits';
 import { isPromoted } from '../state/drbd';
-import { adaptPing } from './ping-attribute';
+import { withPingCloneId } from './ping-attribute';
 
 /** The differences collected while the model is compared with the CIB. */
-interface Notes extends Edits {
+interface Notes extends CibEdits {
   /** The administrator's settings that differ from the model, and are kept. */
   readonly kept: string[];
   /** The timeouts that an earlier release has registered, by the id of the operation. */
@@ -49,7 +49,7 @@ interface Notes extends Edits {
 }
 
 /** The model to load into this cluster, and how it differs from the current CIB. `isNew`: the group is not registered yet. */
-export type Reconciled = ReturnType<typeof reconcile>;
+export type ReconciledModel = ReturnType<typeof reconcile>;
 
 /**
  * Merges the administrator's settings on our objects into the model. Once registered, meta attributes and the times and attributes of
@@ -62,7 +62,7 @@ export function reconcile(model: ClusterModel, cib: Cib) {
   requireWholeGroup(model, cib, group);
   if (!group) notes.changes.push(`add group ${model.id} of ${model.resources.map(({ id }) => id).join(', ')}`);
   const meta = group ? mergeSettings(model.meta, group, 'meta_attributes', model.id, notes) : model.meta;
-  const merge = (wanted: Companion): Companion => mergeRegistration(wanted, cib, notes);
+  const merge = (wanted: UngroupedResource): UngroupedResource => mergeRegistration(wanted, cib, notes);
   const parts = {
     resources: model.resources.map((resource) => reconcileResource(resource, cib, notes)),
     network: merge(withInheritedSettings(model.network, meta, cib)),
@@ -81,7 +81,7 @@ export function reconcile(model: ClusterModel, cib: Cib) {
       `the fencing topology, without ${arbiterId}: nothing keeps a node that is cut off from fencing the other one`,
     );
   }
-  const connectivity = model.connectivity && mergeRegistration(adaptPing(model.connectivity, cib), cib, notes);
+  const connectivity = model.connectivity && mergeRegistration(withPingCloneId(model.connectivity, cib), cib, notes);
   const properties = mergeProperties(model.properties, cib, notes);
   const merged: ClusterModel = { ...model, ...parts, meta, fences, arbiter, connectivity, properties };
   const { formerTimeouts: _, ...differences } = notes;
@@ -165,7 +165,7 @@ function mergeRegistration<Wanted extends Registration>(wanted: Wanted, cib: Cib
 }
 
 /** Once the resource is registered, its meta attributes belong to the administrator, and not even missing ones are added. */
-function withInitialMeta(wanted: Companion, cib: Cib): Companion {
+function withInitialMeta(wanted: UngroupedResource, cib: Cib): UngroupedResource {
   return findResource(cib, wanted.resource.id) ? { ...wanted, meta: { ...wanted.meta, settings: [] } } : wanted;
 }
 
@@ -173,7 +173,7 @@ function withInitialMeta(wanted: Companion, cib: Cib): Companion {
  * If the group was registered without xcat-network, xcat-services has been running those services. The new resource inherits its
  * parameters, and the administrator's failure settings on the group.
  */
-function withInheritedSettings(network: Companion, groupMeta: SettingSet, cib: Cib): Companion {
+function withInheritedSettings(network: UngroupedResource, groupMeta: NvpairSet, cib: Cib): UngroupedResource {
   const { resource, meta } = network;
   if (findResource(cib, resource.id)) return network;
   const former = findResource(cib, services.name);
@@ -182,7 +182,7 @@ function withInheritedSettings(network: Companion, groupMeta: SettingSet, cib: C
   return {
     ...network,
     resource: former ? withParametersOf(resource, former) : resource,
-    meta: settingSet(meta.id, Object.fromEntries(settings)),
+    meta: nvpairSet(meta.id, Object.fromEntries(settings)),
   };
 }
 
@@ -190,11 +190,11 @@ function withInheritedSettings(network: Companion, groupMeta: SettingSet, cib: C
 function withParametersOf(resource: Resource, former: XmlElement): Resource {
   const { database: _, ...given } = valuesOf(former, 'instance_attributes');
   const own = Object.fromEntries(resource.params.settings.map(({ name, value }) => [name, value]));
-  return { ...resource, params: settingSet(resource.params.id, sortedByName({ ...given, ...own })) };
+  return { ...resource, params: nvpairSet(resource.params.id, sortedByName({ ...given, ...own })) };
 }
 
 /** A given parameter is always set. One that was given with its default value is written only where the cluster has another value. */
-function setParameters(resource: Resource, live: XmlElement, notes: Notes): SettingSet {
+function setParameters(resource: Resource, live: XmlElement, notes: Notes): NvpairSet {
   const id = setId(live, 'instance_attributes', resource.params.id);
   const pairs = nvpairsOf(live, 'instance_attributes');
   const pairOf = (name: string) => pairs.find(({ attributes }) => attributes.name === name)?.attributes;
@@ -256,14 +256,14 @@ function formerTimeouts(cib: Cib): Notes['formerTimeouts'] {
 }
 
 /** Present settings stay, with their values and ids; missing ones are added. */
-function mergeSettings(wanted: SettingSet, live: XmlElement, setName: string, title: string, notes: Notes): SettingSet {
+function mergeSettings(wanted: NvpairSet, live: XmlElement, setName: string, title: string, notes: Notes): NvpairSet {
   const id = setId(live, setName, wanted.id);
   const pairs = nvpairsOf(live, setName);
   for (const pair of pairs) {
     const ours = wanted.settings.find((setting) => setting.name === pair.attributes.name);
     if (ours?.value !== pair.attributes.value) notes.kept.push(`${title} ${pairText(pair)}`);
   }
-  const settings = wanted.settings.map((setting): Setting => {
+  const settings = wanted.settings.map((setting): Nvpair => {
     const pair = pairs.find((candidate) => candidate.attributes.name === setting.name);
     if (pair) return { id: pair.attributes.id ?? setting.id, name: setting.name, value: pair.attributes.value ?? '' };
     notes.changes.push(`set ${title} ${setting.name}=${setting.value}`);
@@ -279,7 +279,7 @@ function mergeSettings(wanted: SettingSet, live: XmlElement, setName: string, ti
 function isNewFence({ device, node }: FenceDevice, cib: Cib, notes: Notes): boolean {
   const live = findResource(cib, device.id);
   if (live && live.attributes.class !== 'stonith') throw idTaken(device.id, `a ${live.name}`);
-  const target = node === everyNode ? 'every node' : node;
+  const target = node === anyTarget ? 'every node' : node;
   if (live) notes.kept.push(`fencing device ${device.id}`);
   else notes.changes.push(`add fencing device ${device.id} (${device.type}) for ${target}`);
   return !live;
@@ -335,7 +335,7 @@ function stockResource({ id, type }: Resource, cib: Cib): XmlElement | undefined
 }
 
 /** Properties that are set already stay, except that fencing is turned off on explicit request. */
-function mergeProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet {
+function mergeProperties(wanted: NvpairSet, cib: Cib, notes: Notes): NvpairSet {
   // If both are set, Pacemaker 3.0.2 uses the new name.
   const fencing = ['fencing-enabled', 'stonith-enabled'];
   const there = fencing.flatMap((name) => propertyEntry(cib, name) ?? [])[0]?.attributes;
@@ -358,7 +358,7 @@ function mergeProperties(wanted: SettingSet, cib: Cib, notes: Notes): SettingSet
 }
 
 function setId(live: XmlElement, setName: string, ours: string): string {
-  return unconditionalSets(live, setName)[0]?.attributes.id ?? ours;
+  return nvsetsWithoutRules(live, setName)[0]?.attributes.id ?? ours;
 }
 
 function pairText(pair: XmlElement): string {
@@ -382,11 +382,11 @@ function mergeConstraint(wanted: Constraint | undefined, cib: Cib, notes: Notes)
 function mergeLocations(model: ClusterModel, cib: Cib, notes: Notes): void {
   const { locations: wanted } = model;
   if (!wanted) return;
-  const ours = [groupId, ...companionsOf(model).map(({ promotable, resource }) => promotable ?? resource.id)];
+  const ours = [groupId, ...ungroupedResources(model).map(({ promotable, resource }) => promotable ?? resource.id)];
   for (const live of constraints(cib)) {
     const { id = '' } = live.attributes;
     const [banned = '', node] = id.split(banInfix);
-    const isOurs = node !== undefined && (ours.includes(banned) || isFollowerId(banned));
+    const isOurs = node !== undefined && (ours.includes(banned) || isColocatedId(banned));
     if (!isOurs || wanted.some((location) => location.id === id)) continue;
     notes.changes.push(`remove ${locationText(live.attributes)}`);
     notes.outdated.push(live);

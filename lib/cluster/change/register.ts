@@ -5,15 +5,15 @@ import { type ClusterAccess, queryCib, runTool, runToolOk } from '../../pacemake
 import { allNodes, type Cib, findResource, parseCib } from '../../pacemaker/cib';
 import { corosyncConf, requireNodeNames } from '../../pacemaker/corosync';
 import { arbiterId, fenceId } from '../../pacemaker/fencing/devices';
-import { buildModel, type ClusterOptions, type Companion, filesystemId, pingId } from '../configuration/model';
+import { buildModel, type ClusterOptions, filesystemId, pingId, type UngroupedResource } from '../configuration/model';
 import { render, valueProblem } from '../configuration/render';
 import { type GroupOptions, optionProblems } from '../configuration/resources';
-import { type Edits, editFailureTimeouts } from '../fencing/edits';
-import { examineFencing, type FencingRequest, requireValues } from '../fencing/review';
+import { type CibEdits, editFailureTimeouts } from '../fencing/edits';
+import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fencing/review';
 import { optInCluster, registeredParameters } from '../state/group';
-import { hasOldRoles, resolveStorage } from '../state/storage';
+import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, merge, verifyDraft } from './draft';
-import { type Reconciled, reconcile } from './reconcile';
+import { type ReconciledModel, reconcile } from './reconcile';
 
 /** What is to be registered. */
 export interface RegistrationRequest
@@ -21,7 +21,7 @@ export interface RegistrationRequest
     Omit<ClusterOptions, 'storage' | 'further' | 'notOn' | 'existing'> {
   readonly options: GroupOptions;
   /** Builds the resources that the features add to this cluster. */
-  readonly further?: ((cib: Cib) => readonly Companion[]) | undefined;
+  readonly further?: ((cib: Cib) => readonly UngroupedResource[]) | undefined;
   /** The resource that provides the shared directory: RESOURCE or RESOURCE:promoted. */
   readonly after?: string | undefined;
   /**
@@ -32,12 +32,12 @@ export interface RegistrationRequest
   /** A site's own templates. */
   readonly templates?: string | undefined;
   /** The tool that creates a new group. Default: crm if installed, else pcs, else cibadmin. */
-  readonly shell?: Shell;
+  readonly shell?: CibTool;
   /** An earlier plan for this request. It is applied if the cluster's configuration has not changed since. */
   readonly drafted?: RegistrationPlan | undefined;
 }
 
-export type Shell = 'crm' | 'pcs' | 'cibadmin';
+export type CibTool = 'crm' | 'pcs' | 'cibadmin';
 
 /** What registering would do now. */
 export interface RegistrationPlan {
@@ -46,7 +46,7 @@ export interface RegistrationPlan {
   /** The administrator's settings that differ from ours, and are kept. */
   readonly kept: readonly string[];
   /** The tool that makes the change. Undefined if nothing changes. */
-  readonly shell: Shell | undefined;
+  readonly shell: CibTool | undefined;
   /** The current CIB, for the backup. */
   readonly before: string;
   /** The patch for cibadmin --patch. Empty if nothing changes. */
@@ -67,7 +67,7 @@ export async function planRegistration(
   if (problem) throw new Failure('bad-option', `${problem.option}: ${problem.problem}`);
   const cib = await queryCib(access);
   if (access.cibFile === undefined) requireNodeNames(readLocalFile(corosyncConf) ?? '');
-  requireSymmetry(cib);
+  requireSymmetricCluster(cib);
   const { existing, fences } = await examineFencing(cib, request);
   // The storage resource of a registered group was accepted then, so it is not checked against the directory again.
   const directory = registeredParameters(cib) ? undefined : request.options.directory;
@@ -79,11 +79,11 @@ export async function planRegistration(
   const carried = reconcile(model, cib);
   const { changes, kept } = carried;
   if (changes.length === 0) return { changes, kept, shell: undefined, before: cib.text, patch: '' };
-  let shell: Shell = 'cibadmin';
+  let shell: CibTool = 'cibadmin';
   const patch = await draftPatch(cib.text, access, async (draft) => {
     // An old schema requires the old role names. Pacemaker 3 warns about them, and crmsh 5 refuses a configuration with such warnings.
     const trouble =
-      (storage?.promoted && storage.oldRoles) || (further.some(({ promotable }) => promotable) && hasOldRoles(cib));
+      (storage?.promoted && storage.oldRoles) || (further.some(({ promotable }) => promotable) && usesMasterRole(cib));
     const added = fences.filter(({ node }) => !findResource(cib, fenceId(node)));
     // Existing resources outside the group may have an administrator's settings, and pcs refuses to create them again.
     const outside = [arbiterId, filesystemId, pingId, ...further.map(({ resource }) => resource.id)];
@@ -94,7 +94,7 @@ export async function planRegistration(
     if (shell === 'crm' && valueProblem(carried.model, 'crm')) shell = 'cibadmin';
     await load(carried, shell, draft, request.templates);
     await verifyDraft(draft);
-    requireValues(added, await queryCib(draft.access));
+    verifyStoredDevices(added, await queryCib(draft.access));
   });
   return { changes, kept, shell, before: cib.text, patch };
 }
@@ -126,7 +126,7 @@ export async function register(request: RegistrationRequest, access: ClusterAcce
   }
   const before = await parseCib(plan.before);
   const added = request.fences?.filter(({ node }) => !findResource(before, fenceId(node))) ?? [];
-  requireValues(added, await queryCib(access));
+  verifyStoredDevices(added, await queryCib(access));
   return { changed: true, plan, backup };
 }
 
@@ -135,7 +135,7 @@ function configurationIn(cib: string): string {
 }
 
 /** Refuses an opt-in cluster, in which new resources, including fencing devices, would start nowhere. @throws Failure `opt-in`. */
-export function requireSymmetry(cib: Cib): void {
+export function requireSymmetricCluster(cib: Cib): void {
   const found = optInCluster(cib);
   if (found) throw failureOf('opt-in', found);
 }
@@ -144,7 +144,12 @@ export function requireSymmetry(cib: Cib): void {
  * Loads the model into the draft. A new group is created with the site's cluster shell, which applies its own checks. An existing one is
  * always changed with cibadmin, which merges: the shells replace whole objects, and would drop what an administrator has added.
  */
-async function load(carried: Reconciled, shell: Shell, draft: Draft, templates: string | undefined): Promise<void> {
+async function load(
+  carried: ReconciledModel,
+  shell: CibTool,
+  draft: Draft,
+  templates: string | undefined,
+): Promise<void> {
   // A merge would leave attributes of the old constraint on the new one, such as its role.
   await deleteElements(carried.outdated, draft.access);
   for (const xml of carried.merges) await merge(draft, xml);
@@ -159,12 +164,12 @@ async function load(carried: Reconciled, shell: Shell, draft: Draft, templates: 
   await runToolOk(program, args, draft.access, { timeoutMs: 120_000 });
   if (templates === undefined) return;
   // A site's template may write its own meta attributes for fencing devices, or none.
-  const missing: Edits = { changes: [], outdated: [], merges: [] };
+  const missing: CibEdits = { changes: [], outdated: [], merges: [] };
   editFailureTimeouts(await queryCib(draft.access), missing);
   for (const xml of missing.merges) await merge(draft, xml);
 }
 
-async function installedShell(access: ClusterAccess): Promise<Shell> {
+async function installedShell(access: ClusterAccess): Promise<CibTool> {
   for (const shell of ['crm', 'pcs'] as const) {
     if ((await runTool(shell, ['--version'], access)).code === 0) return shell;
   }

@@ -1,5 +1,5 @@
-import { type ClusterAccess, clusterAtRest, runToolOk } from '../../pacemaker/access';
-import { clusterSituation } from '../state/situation';
+import { type ClusterAccess, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
+import { readClusterStatus } from '../state/situation';
 
 /** Longer than the stop or the start of any resource, ms. */
 const settleMs = 900_000;
@@ -11,28 +11,28 @@ export function writeParameter(id: string, name: string, value: string, access: 
 }
 
 /** Sets a resource's target-role to Stopped, or deletes it. @throws Failure `cluster-refused`. */
-export function writeStopped(id: string, isStopped: boolean, access: ClusterAccess = {}, ...flags: string[]) {
+export function writeTargetRole(id: string, isStopped: boolean, access: ClusterAccess = {}, ...flags: string[]) {
   return writeParameter(id, 'target-role', isStopped ? 'Stopped' : '', access, '--meta', ...flags);
 }
 
 /** Sets a parameter of a registered resource, and waits until the cluster has acted on it. @throws Failure `cluster-refused`. */
 export async function setParameter(resource: string, name: string, value: string): Promise<void> {
   await writeParameter(resource, name, value, {});
-  await clusterAtRest(settleMs);
+  await waitForIdleCluster(settleMs);
 }
 
 /**
  * Stops resources through their target-role, or lets them start again, and waits for the cluster. Without --force, crm_resource would
  * change the target-role of a resource's group, if that has one. @throws Failure `cluster-refused`.
  */
-export async function setStopped(resources: readonly string[], isStopped: boolean): Promise<void> {
-  for (const resource of resources) await writeStopped(resource, isStopped, {}, '--force');
-  if (resources.length > 0) await clusterAtRest(settleMs);
+export async function setTargetRoleAndWait(resources: readonly string[], isStopped: boolean): Promise<void> {
+  for (const resource of resources) await writeTargetRole(resource, isStopped, {}, '--force');
+  if (resources.length > 0) await waitForIdleCluster(settleMs);
 }
 
 /** Lets those resources start that still exist. @throws Failure `cluster-*`. */
-export async function startAgain(resources: readonly string[]): Promise<void> {
-  const { allResources } = await clusterSituation();
+export async function enableResources(resources: readonly string[]): Promise<void> {
+  const { allResources } = await readClusterStatus();
   const existing = resources.filter((id) => allResources.some((one) => one.id === id));
-  await setStopped(existing, false);
+  await setTargetRoleAndWait(existing, false);
 }

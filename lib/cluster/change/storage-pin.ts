@@ -3,8 +3,8 @@ import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access'
 import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
 import { groupId } from '../configuration/model';
 import { neededResources } from '../state/dependencies';
-import { clusterSituation } from '../state/situation';
-import { hasOldRoles, isPromotable, nodesRunning } from '../state/storage';
+import { readClusterStatus } from '../state/situation';
+import { isPromotable, nodesRunning, usesMasterRole } from '../state/storage';
 import { deleteElements } from './draft';
 
 // The group's stickiness is what holds its storage on the active node. Once a removal has stopped the group, any preference, or just
@@ -13,8 +13,8 @@ import { deleteElements } from './draft';
 const idPrefix = 'xcatha-remove-keeps-';
 
 /** The resources that the group needs, and that run, or are promoted, on this node only. @throws Failure `cluster-down`. */
-export async function movableStorage(cib: Cib, node: string, access: ClusterAccess = {}): Promise<XmlElement[]> {
-  const situation = await clusterSituation(access);
+export async function storageRunningHere(cib: Cib, node: string, access: ClusterAccess = {}): Promise<XmlElement[]> {
+  const situation = await readClusterStatus(access);
   return neededResources(cib, groupId).filter(
     (resource) => resource.attributes.id !== groupId && nodesRunning(resource, situation).join() === node,
   );
@@ -23,9 +23,9 @@ export async function movableStorage(cib: Cib, node: string, access: ClusterAcce
 /** Keeps the group's storage on this node, also after the group has been deleted. @throws Failure `cluster-*`. */
 export async function pinStorage(node: string, access: ClusterAccess = {}): Promise<void> {
   const cib = await queryCib(access);
-  const pins = (await movableStorage(cib, node, access)).map((resource) => {
+  const pins = (await storageRunningHere(cib, node, access)).map((resource) => {
     const { id } = resource.attributes;
-    const role = isPromotable(resource) ? ` role="${hasOldRoles(cib) ? 'Master' : 'Promoted'}"` : '';
+    const role = isPromotable(resource) ? ` role="${usesMasterRole(cib) ? 'Master' : 'Promoted'}"` : '';
     return `<rsc_location id="${idPrefix}${id}" rsc="${id}"${role} node="${xmlAttribute(node)}" score="INFINITY"/>`;
   });
   if (pins.length === 0) return;

@@ -18,11 +18,11 @@ import { colocationId, groupId, locationPrefix, orderId, pingId, tuningPropertie
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { addedParameters, arbiterResources, levelXml } from '../fencing/edits';
 import { isArbitrated, isGenerated } from '../fencing/plan';
-import { followerIds, furtherPartIds } from '../state/followers';
+import { addressResourceIds, colocatedIds } from '../state/followers';
 import { retiredSharesId } from '../state/retired';
-import { clusterSituation } from '../state/situation';
+import { readClusterStatus } from '../state/situation';
 import { changeCib, type Draft, deleteElements, merge } from './draft';
-import { writeStopped } from './resource-settings';
+import { writeTargetRole } from './resource-settings';
 
 export interface UnregistrationRequest {
   /** If set, the group is stopped first, by this deadline. Otherwise a running group is refused. */
@@ -58,10 +58,10 @@ export function ownedObjects(cib: Cib): XmlElement[] {
   const beside = findResource(cib, network.name);
   const ping = pingResource(cib);
   const inside = ping ? [ping, ...descendants(ping, 'primitive')].flatMap(({ attributes }) => attributes.id ?? []) : [];
-  const following = followerIds(cib);
+  const following = colocatedIds(cib);
   const ids = new Set([groupId, ...following, ...resourceDefinitions.map((definition) => definition.name), ...inside]);
   const about = constraints(cib).filter(
-    (constraint) => isOurs(constraint.attributes.id ?? '') || namesAny(constraint, group ? ids : new Set(following)),
+    (constraint) => isOurs(constraint.attributes.id ?? '') || refersTo(constraint, group ? ids : new Set(following)),
   );
   const staying = remainingLevels(cib).map(({ id }) => id);
   const levels = levelElements(cib).filter(({ attributes: { id = '' } }) => !staying.includes(id));
@@ -89,7 +89,7 @@ export function foreignResourcesProblem(cib: Cib): Finding | undefined {
   const group = findGroup(cib);
   const foreign = (group ? descendants(group, 'primitive') : [])
     .map(({ attributes: { id = '' } }) => id)
-    .filter((id) => !groupResources.some(({ name }) => name === id) && !furtherPartIds(cib).includes(id));
+    .filter((id) => !groupResources.some(({ name }) => name === id) && !addressResourceIds(cib).includes(id));
   if (foreign.length === 0) return undefined;
   const [be, them] = foreign.length === 1 ? ['is', 'it'] : ['are', 'them'];
   const commands = foreign.map((id) => ({ removeFromGroup: { group: groupId, resource: id } }));
@@ -137,7 +137,7 @@ function findGroup(cib: Cib): XmlElement | undefined {
   return found;
 }
 
-export function namesAny(constraint: XmlElement, ids: ReadonlySet<string>): boolean {
+export function refersTo(constraint: XmlElement, ids: ReadonlySet<string>): boolean {
   const { rsc, first, then, 'with-rsc': other } = constraint.attributes;
   const references = descendants(constraint, 'resource_ref').map((reference) => reference.attributes.id);
   return [rsc, first, then, other, ...references].some((id) => id !== undefined && ids.has(id));
@@ -145,14 +145,14 @@ export function namesAny(constraint: XmlElement, ids: ReadonlySet<string>): bool
 
 async function ensureStopped(stopBy: Deadline | undefined, access: ClusterAccess): Promise<void> {
   const running = async (by: ClusterAccess) =>
-    (await clusterSituation(by)).resources.filter(({ nodes }) => nodes.length > 0);
+    (await readClusterStatus(by)).resources.filter(({ nodes }) => nodes.length > 0);
   const [active] = await running(access);
   if (!active) return;
   if (!stopBy) {
     const advice = remedy`stop it first: ${{ stop: groupId }}`;
     throw failureOf('group-running', problem(`${groupId} runs on ${active.nodes.join(', ')}`, advice));
   }
-  await writeStopped(groupId, true, access);
+  await writeTargetRole(groupId, true, access);
   const hasStopped = async () => (await running({ ...access, deadline: stopBy })).length === 0;
   if (!(await waitUntil(hasStopped, stopBy, 1000)))
     throw new Failure('cluster-wait', `stopping ${groupId}: not in time`);

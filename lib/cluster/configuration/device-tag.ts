@@ -12,7 +12,7 @@ export function isDeviceTag(text: string): boolean {
 }
 
 /** The link in /dev/disk that a tag names, spelled as in fstab or by blkid or lsblk. Undefined for anything but a valid tag. */
-export function linkOfTag(text: string): string | undefined {
+export function devicePathOfTag(text: string): string | undefined {
   const [, tag, written] = tagPattern.exec(text) ?? [];
   if (tag === undefined || written === undefined || /\p{Cc}/u.test(written)) return undefined;
   const value = unquoted(written);

@@ -14,7 +14,7 @@ export function isAddressId(id: string): boolean {
 }
 
 /** A systemd service of the site that runs with the management node. */
-export interface SiteUnit {
+export interface CustomUnit {
   /** Without `.service`. */
   readonly name: string;
   /** Whether the management node moves if this unit cannot run on the active node. */
@@ -29,11 +29,11 @@ export function unitResourceId(name: string): string {
 }
 
 /** Whether a resource is a part of the management node that is registered outside the group. */
-export function isBesideGroup(id: string): boolean {
+export function isUngroupedCoreId(id: string): boolean {
   return id === network.name || isAddressId(id);
 }
 
 /** Whether a resource with this id follows the management node. */
-export function isFollowerId(id: string): boolean {
-  return isBesideGroup(id) || id.startsWith(unitPrefix);
+export function isColocatedId(id: string): boolean {
+  return isUngroupedCoreId(id) || id.startsWith(unitPrefix);
 }

@@ -1,16 +1,16 @@
 import type { Action, Remedy } from '../../findings/remedy';
 import {
+  anyTarget,
   arbiterId,
   type Device,
-  everyNode,
   fenceId,
   isArbiterId,
   powerOnAttribute,
 } from '../../pacemaker/fencing/devices';
 import { defaultFencing, deviceOf, type Fencing } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices, plannedFencing } from '../fencing/plan';
-import type { FenceRequest } from '../fencing/request';
-import { isBesideGroup } from './followers';
+import type { FenceDeviceSpec } from '../fencing/request';
+import { isUngroupedCoreId } from './followers';
 import {
   db,
   type GroupOptions,
@@ -25,7 +25,7 @@ import type { FileSystemRequest, Storage } from './storage';
 /** The site's options for the cluster, other than the parameters of the group's resources. */
 export interface ClusterOptions {
   /** The resources that the features add. */
-  readonly further?: readonly Companion[] | undefined;
+  readonly further?: readonly UngroupedResource[] | undefined;
   /** The resource that provides the shared directory. */
   readonly storage?: Storage | undefined;
   /** A file system to register with the group for the shared directory, instead of `storage`. */
@@ -38,7 +38,7 @@ export interface ClusterOptions {
   readonly notOn?: readonly string[] | undefined;
   /** The preferred node of the group. */
   readonly prefer?: string | undefined;
-  readonly fences?: readonly FenceRequest[] | undefined;
+  readonly fences?: readonly FenceDeviceSpec[] | undefined;
   /** The fencing that the cluster has already. */
   readonly existing?: Fencing | undefined;
   /** Addresses that a node with a working network reaches. */
@@ -46,16 +46,16 @@ export interface ClusterOptions {
 }
 
 /** A name and its value, an nvpair of the CIB. */
-export interface Setting {
+export interface Nvpair {
   readonly id: string;
   readonly name: string;
   readonly value: string;
 }
 
 /** A named set of settings: instance_attributes or meta_attributes. */
-export interface SettingSet {
+export interface NvpairSet {
   readonly id: string;
-  readonly settings: readonly Setting[];
+  readonly settings: readonly Nvpair[];
 }
 
 /** One operation of a resource; times as the CIB writes them (`20s`). */
@@ -67,18 +67,18 @@ export interface Operation {
   /** The role that a monitor of a promotable resource is for. */
   readonly role?: string | undefined;
   /** OCF_CHECK_LEVEL, where it is not 0. */
-  readonly attributes: SettingSet;
+  readonly attributes: NvpairSet;
 }
 
 /** A resource, in the group or beside it. */
 export interface Resource {
   readonly id: string;
   readonly type: string;
-  readonly params: SettingSet;
+  readonly params: NvpairSet;
   /** The parameters that are set only at registration, and belong to the administrator afterwards. */
   readonly initial: readonly string[];
   /** Options that were given with the agent's default value. They are written only if the cluster has another value. */
-  readonly givenDefaults: readonly Setting[];
+  readonly givenDefaults: readonly Nvpair[];
   readonly operations: readonly Operation[];
 }
 
@@ -95,7 +95,7 @@ export interface Registration {
   readonly hasOwnAgent?: boolean;
   /** The id of a promotable clone around it, to which `meta` then belongs. */
   readonly promotable?: string;
-  readonly meta: SettingSet;
+  readonly meta: NvpairSet;
   /** A meta attribute that is set to true even if it is registered as false. */
   readonly turnsOn?: string | undefined;
   readonly constraints: readonly Constraint[];
@@ -106,7 +106,7 @@ export interface Registration {
 }
 
 /** A registration, and how the templates write it. */
-export interface Companion extends Registration {
+export interface UngroupedResource extends Registration {
   /** The list of the templates that it appears in. */
   readonly list: 'network' | 'addresses' | 'units' | 'drbds' | 'filesystems';
   /** Its template variables, beyond those of every resource. */
@@ -135,13 +135,13 @@ export const provider = 'xcat';
  * Returns a remedy that applies an action to each of these resources, using the group's id for its members. With no resources, it applies
  * to the group.
  */
-export function forResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
-  const named = new Set(resources.map((id) => (isBesideGroup(id) ? id : groupId)));
+export function remedyForResources(action: (id: string) => Action, resources: readonly string[]): Remedy {
+  const named = new Set(resources.map((id) => (isUngroupedCoreId(id) ? id : groupId)));
   return [...(named.size > 0 ? named : [groupId])].map(action);
 }
 
-export function cleanupOf(resources: readonly string[]): Remedy {
-  return forResources((cleanup) => ({ cleanup }), resources);
+export function cleanupRemedy(resources: readonly string[]): Remedy {
+  return remedyForResources((cleanup) => ({ cleanup }), resources);
 }
 
 /**
@@ -187,7 +187,7 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
   return {
     id: groupId,
     resources: groupResources.map((definition) => buildOwn(definition, options)),
-    meta: settingSet(`${groupId}-meta_attributes`, groupMeta),
+    meta: nvpairSet(`${groupId}-meta_attributes`, groupMeta),
     network: buildNetwork(options),
     further,
     /** The resource that mounts the shared directory, if it is registered with the group. */
@@ -214,7 +214,7 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
     arbiter: buildArbiter(options, ping, existing, fencing),
     connectivity: ping && buildConnectivity(ping),
     /** Cluster properties, each only on request, in the set that all tools write them into. */
-    properties: settingSet('cib-bootstrap-options', {
+    properties: nvpairSet('cib-bootstrap-options', {
       ...(surroundings.tuneCluster ? tuningProperties : {}),
       ...(noFencing ? { 'stonith-enabled': 'false' } : {}),
     }),
@@ -226,14 +226,14 @@ export function buildModel(options: GroupOptions, surroundings: ClusterOptions =
  * Everything still moves if it fails permanently on a node, because Pacemaker counts the failures of colocated resources when it places the
  * data. If it can run on no node, the others keep running without it.
  */
-function buildNetwork(options: GroupOptions): Companion {
+function buildNetwork(options: GroupOptions): UngroupedResource {
   const { name: id } = network;
   const data = shareddata.name;
   const [afterData, withData, stopsLast] = [`${id}-after-data`, `${id}-with-data`, `${id}-stops-last`];
   return {
     resource: buildOwn(network, options),
     hasOwnAgent: true,
-    meta: followerMeta(id),
+    meta: colocatedMeta(id),
     constraints: [
       { id: afterData, first: data, next: id },
       { id: withData, rsc: id, 'with-rsc': data },
@@ -246,8 +246,8 @@ function buildNetwork(options: GroupOptions): Companion {
 }
 
 /** The meta attributes of a resource that follows the group. They override a site's default stickiness, which would add to the group's. */
-export function followerMeta(id: string, own: Readonly<Record<string, string>> = {}): SettingSet {
-  return settingSet(`${id}-meta_attributes`, { ...own, ...failureMeta, 'resource-stickiness': '0' });
+export function colocatedMeta(id: string, own: Readonly<Record<string, string>> = {}): NvpairSet {
+  return nvpairSet(`${id}-meta_attributes`, { ...own, ...failureMeta, 'resource-stickiness': '0' });
 }
 
 /** Lists the monitors first, as pcs does, so that all formats give the same CIB. */
@@ -268,7 +268,7 @@ function buildOwn(definition: ResourceDefinition, options: GroupOptions): Resour
   return {
     ...resource,
     initial: Object.keys(preset),
-    givenDefaults: settingSet(resource.params.id, valuesOf(true)).settings,
+    givenDefaults: nvpairSet(resource.params.id, valuesOf(true)).settings,
   };
 }
 
@@ -282,13 +282,13 @@ export function buildResource(
   return {
     id,
     type,
-    params: settingSet(`${id}-instance_attributes`, sortedByName(params)),
+    params: nvpairSet(`${id}-instance_attributes`, sortedByName(params)),
     initial: [],
     givenDefaults: [],
     operations: operations.map(([name, interval, timeout, depth]) => {
       const operation = `${id}-${name}-${interval}`;
       const level: Record<string, string> = depth ? { OCF_CHECK_LEVEL: String(depth) } : {};
-      const attributes = settingSet(`${operation}-instance_attributes`, level);
+      const attributes = nvpairSet(`${operation}-instance_attributes`, level);
       return { id: operation, name, interval, timeout, attributes };
     }),
   };
@@ -300,7 +300,7 @@ export function sortedByName(values: Readonly<Record<string, string>>): Record<s
 }
 
 /** A set of settings from plain names and values. */
-export function settingSet(id: string, values: Readonly<Record<string, string>>): SettingSet {
+export function nvpairSet(id: string, values: Readonly<Record<string, string>>): NvpairSet {
   return { id, settings: Object.entries(values).map(([name, value]) => ({ id: `${id}-${name}`, name, value })) };
 }
 
@@ -316,20 +316,20 @@ export type FenceDevice = ReturnType<typeof buildFence>;
  * Builds a fencing device for one node, or for all nodes. `keptOff` is the id of the constraint that bans it from its target, since a node
  * cannot reliably fence itself. A device that provides unfencing has no such ban, because the target needs it to unfence itself.
  */
-function buildFence({ node, agent, secrets = [] }: FenceRequest, fencing: Fencing) {
+function buildFence({ node, agent, secrets = [] }: FenceDeviceSpec, fencing: Fencing) {
   const id = fenceId(node);
   const { params = {}, providesUnfencing = false, defersPowerOn = false } = deviceOf(fencing, id) ?? {};
   const device = buildResource(id, agent, params, [['monitor', '60s', '60s']]);
   return {
     device,
     secrets: device.params.settings.filter(({ name }) => secrets.includes(name)),
-    meta: settingSet(`${id}-meta_attributes`, {
+    meta: nvpairSet(`${id}-meta_attributes`, {
       ...deviceMeta,
       ...(providesUnfencing && { provides: 'unfencing' }),
       ...(defersPowerOn && { [powerOnAttribute]: 'true' }),
     }),
     node,
-    keptOff: node === everyNode || providesUnfencing ? '' : `${id}-not-on-${node}`,
+    keptOff: node === anyTarget || providesUnfencing ? '' : `${id}-not-on-${node}`,
   };
 }
 
@@ -349,7 +349,7 @@ function buildArbiter(
   const { pcmk_host_list: _, ...own } = deviceOf(existing, arbiterId)?.params ?? {};
   const build = ({ id, agent }: Device) => ({
     ...buildResource(id, agent, id === arbiterId ? params : { ...own, ...params }, [['monitor', '60s', '60s']]),
-    meta: settingSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : deviceMeta),
+    meta: nvpairSet(`${id}-meta_attributes`, deviceOf(existing, id) ? {} : deviceMeta),
   });
   return {
     /** The arbiter, then its copies for further levels. */
@@ -380,7 +380,7 @@ function buildConnectivity(addresses: readonly string[]): Connectivity {
       initial: ['timeout'],
     },
     clone: `${pingId}-clone`,
-    meta: settingSet(`${pingId}-meta_attributes`, {}),
+    meta: nvpairSet(`${pingId}-meta_attributes`, {}),
     // The group stays where it is when no node reaches anything.
     constraints: [{ id: 'g-xcat-with-network', rsc: groupId, 'score-attribute': pingId }],
     addition: `add clone ${pingId}-clone of ${pingId}`,
@@ -396,7 +396,7 @@ function buildFilesystem(
   { device, type, options }: FileSystemRequest,
   directory: string,
   isReplicated: boolean,
-): Companion {
+): UngroupedResource {
   const params = { device, directory, fstype: type, ...(options === undefined ? {} : { options }) };
   return {
     resource: buildResource(filesystemId, 'Filesystem', params, [
@@ -404,7 +404,7 @@ function buildFilesystem(
       ['start', '0s', '180s'],
       ['stop', '0s', '100s'],
     ]),
-    meta: settingSet(`${filesystemId}-meta_attributes`, {
+    meta: nvpairSet(`${filesystemId}-meta_attributes`, {
       'failure-timeout': failureMeta['failure-timeout'],
       // While the group is stopped, balancing must not move the disk. --prefer still may, unless the disk is replicated.
       'resource-stickiness': isReplicated ? groupMeta['resource-stickiness'] : '1',
@@ -417,6 +417,6 @@ function buildFilesystem(
 }
 
 /** The resources outside the group, other than those for fencing and connectivity. */
-export function companionsOf({ network: beside, further, filesystem }: ClusterModel): Companion[] {
+export function ungroupedResources({ network: beside, further, filesystem }: ClusterModel): UngroupedResource[] {
   return [beside, ...further, ...(filesystem ? [filesystem] : [])];
 }

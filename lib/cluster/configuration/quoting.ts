@@ -12,7 +12,7 @@ export const quoting = {
  * Returns why no format can store a value in the CIB unchanged, as a phrase to follow the parameter's name. The phrase never contains the
  * value.
  */
-export function whyUnstorable(value: string): string | undefined {
+export function whyCibCannotStore(value: string): string | undefined {
   // Pacemaker 2 turns a tab into spaces and other control characters into octal escapes. XML does not allow the remaining characters.
   if (/[\0-\x1f\x7f\uFFFE\uFFFF]|\p{Surrogate}/u.test(value)) return 'contains a tab or another control character';
   // Node.js decodes invalid UTF-8 in an argument to U+FFFD.
@@ -24,7 +24,7 @@ export function whyUnstorable(value: string): string | undefined {
 }
 
 /** Returns why crmsh would alter a value: it turns non-ASCII characters into character references, and does not escape backslashes. */
-export function whyCrmAlters(value: string): string | undefined {
+export function whyCrmshChangesValue(value: string): string | undefined {
   if (/[^\0-\x7f]/.test(value)) return 'has a character that is not ASCII';
   return /\\("|$)/.test(value) ? 'has a backslash at its end or before a double quote' : undefined;
 }

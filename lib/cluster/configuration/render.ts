@@ -9,14 +9,14 @@ import { upgradeTemplate } from './compat';
 import {
   buildModel,
   type ClusterModel,
-  type Companion,
   type Constraint,
-  companionsOf,
   type FenceDevice,
   provider,
   type Resource,
+  type UngroupedResource,
+  ungroupedResources,
 } from './model';
-import { quoting, whyCrmAlters, whyUnstorable } from './quoting';
+import { quoting, whyCibCannotStore, whyCrmshChangesValue } from './quoting';
 import { db } from './resources';
 
 // The template engine is our own, because Handlebars would change or reject shell text that sites have in their copies, such as
@@ -42,7 +42,7 @@ export function render(model: ClusterModel, format: Format, templates?: string):
   if (problem) throw new Failure('bad-option', problem);
   const file = join(templates || templateDirectory(), templateFiles[format]);
   const current = (): string => readTemplate(join(templateDirectory(), templateFiles[format]));
-  const fill = (text: string): string => fillTemplate(text, scopeOf(model, format), quoting[format], file);
+  const fill = (text: string): string => fillTemplate(text, templateScope(model, format), quoting[format], file);
   const template = readTemplate(file);
   // Fill the template before upgrading it, so that an error reports the file's real line number.
   fill(template);
@@ -78,16 +78,16 @@ export function valueProblem(model: ClusterModel, format: Format): string | unde
   const { resources, fences, arbiter, connectivity } = model;
   const all = [
     ...resources,
-    ...companionsOf(model).map(({ resource }) => resource),
+    ...ungroupedResources(model).map(({ resource }) => resource),
     ...(arbiter?.devices ?? []),
     connectivity?.resource,
     ...fences.map(({ device }) => device),
   ];
   for (const { id, params } of all.filter((resource) => resource !== undefined)) {
     for (const { name, value } of params.settings) {
-      const unstorable = whyUnstorable(value);
+      const unstorable = whyCibCannotStore(value);
       if (unstorable) return `${name} of ${id} ${unstorable}: choose another value`;
-      const altered = format === 'crm' ? whyCrmAlters(value) : undefined;
+      const altered = format === 'crm' ? whyCrmshChangesValue(value) : undefined;
       if (altered) return `${name} of ${id} ${altered}, which crm would alter: use --format cib`;
     }
   }
@@ -98,7 +98,7 @@ export function valueProblem(model: ClusterModel, format: Format): string | unde
  * Checks all templates in advance by filling each one. Which is needed later depends on the cluster shell, and on whether the group exists.
  * @throws Failure `bad-template`, `no-templates`.
  */
-export function checkTemplates(templates?: string, further: readonly Companion[] = []): void {
+export function checkTemplates(templates?: string, further: readonly UngroupedResource[] = []): void {
   const everything = {
     storage: { id: 'storage', promoted: true },
     noFencing: true,
@@ -154,10 +154,10 @@ function databaseOrders({ further }: ClusterModel): Scope[] {
 }
 
 /** Returns the template variables. Sites' own templates depend on these names. */
-export function scopeOf(model: ClusterModel, format: Format): Scope {
+export function templateScope(model: ClusterModel, format: Format): Scope {
   const { preference, arbiter, connectivity } = model;
-  const listed = (name: Companion['list']): Scope[] =>
-    companionsOf(model)
+  const listed = (name: UngroupedResource['list']): Scope[] =>
+    ungroupedResources(model)
       .filter(({ list }) => list === name)
       .map(({ resource, meta, variables }) => ({
         ...resourceScope(resource, format),

@@ -48,7 +48,7 @@ export const resourceDefinitions: readonly ResourceDefinition[] = [vip, sharedda
 export const agentDefinitions: readonly AgentDefinition[] = [vipAgent, shareddataAgent, dbAgent, servicesAgent];
 
 /** The site's options for the group, as values of the agents' parameters. An absent one means the agent's default. */
-export interface GroupOptions extends GroupOptionTexts {
+export interface GroupOptions extends RawGroupOptions {
   readonly ip: string;
   readonly directory: string;
 }
@@ -94,10 +94,10 @@ export function parametersFor(options: GroupOptions): Record<string, Record<stri
 }
 
 /** The options as given, before validation. */
-export type GroupOptionTexts = { readonly [K in keyof typeof destinations]?: string | undefined };
+export type RawGroupOptions = { readonly [K in keyof typeof destinations]?: string | undefined };
 
 /** Validates the options by the agents' own parameter rules, without looking at the host. */
-export function optionProblems(options: GroupOptionTexts) {
+export function optionProblems(options: RawGroupOptions) {
   return optionNames.flatMap((option) => {
     const text = options[option]?.trim();
     const problem = problemOf(option, text, options.ip);

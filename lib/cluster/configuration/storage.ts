@@ -1,7 +1,7 @@
 import { shellWord } from '../../host/programs/shell-word';
 import { isClusterFileSystem } from '../../host/storage/mounts';
 import { Failure } from '../../ocf/failure';
-import { isDeviceTag, linkOfTag } from './device-tag';
+import { devicePathOfTag, isDeviceTag } from './device-tag';
 import { resourceDefinitions } from './resources';
 
 /** The resource that provides the shared directory, which the group starts after and runs with. */
@@ -65,7 +65,7 @@ export function fileSystemProblems({ device, drbd, fstype, mountOptions, after }
 }
 
 function isDevice(text: string): boolean {
-  return isDeviceTag(text) ? linkOfTag(text) !== undefined : /^(\/[^\s,]+|[^\s:,/]+:\/[^\s,]*)$/.test(text);
+  return isDeviceTag(text) ? devicePathOfTag(text) !== undefined : /^(\/[^\s,]+|[^\s:,/]+:\/[^\s,]*)$/.test(text);
 }
 
 /** Returns the file system that the options describe, if any. Call fileSystemProblems first. */
@@ -76,7 +76,7 @@ export function fileSystemOf({ device, fstype, mountOptions }: FileSystemTexts):
 
 /** Replaces a tag, as it is typed or as earlier releases have recorded it, by the path that the Filesystem agent needs. */
 export function withDevicePath(filesystem: FileSystemRequest): FileSystemRequest {
-  return { ...filesystem, device: linkOfTag(filesystem.device) ?? filesystem.device };
+  return { ...filesystem, device: devicePathOfTag(filesystem.device) ?? filesystem.device };
 }
 
 /** Returns the arguments of mount(8) for the temporary mount during the set-up. */

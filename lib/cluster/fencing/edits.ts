@@ -7,19 +7,19 @@ import {
   findConstraint,
   findResource,
   nvpairsOf,
+  nvsetsWithoutRules,
   primitives,
-  unconditionalSets,
   type XmlElement,
 } from '../../pacemaker/cib';
-import { type Device, everyNode, fenceId, isArbiterId, powerOnAttribute } from '../../pacemaker/fencing/devices';
+import { anyTarget, type Device, fenceId, isArbiterId, powerOnAttribute } from '../../pacemaker/fencing/devices';
 import { type Level, levelElements, readFencing } from '../../pacemaker/fencing/topology';
 import { banInfix, deviceMeta } from '../configuration/model';
-import { skippedPowerOn } from './plan';
+import { noPowerOnParams } from './plan';
 
 // Changes to existing fencing levels and devices. These cannot be loaded from a template, which would replace the whole object.
 
 /** The edits to make to the CIB, with their descriptions. */
-export interface Edits {
+export interface CibEdits {
   /** One line describing each change. Empty if the CIB is up to date. */
   readonly changes: string[];
   /** Elements to delete. */
@@ -29,7 +29,7 @@ export interface Edits {
 }
 
 /** Adds to `edits` the changes from the cluster's topology to the wanted one, and returns the new levels. */
-export function editLevels(wanted: readonly Level[], cib: Cib, edits: Edits): Level[] {
+export function editLevels(wanted: readonly Level[], cib: Cib, edits: CibEdits): Level[] {
   const present = readFencing(cib).levels;
   const targetText = ({ by, target }: Level): string =>
     by === 'target-pattern' && target === '.' ? 'every node' : target;
@@ -54,7 +54,7 @@ export function levelXml({ id, devices }: Level): string {
 }
 
 /** Adds to `edits` the settings that the cluster's devices need in order to work behind the arbiter. Existing settings are not changed. */
-export function editDevices(wanted: readonly Device[], cib: Cib, edits: Edits): void {
+export function editDevices(wanted: readonly Device[], cib: Cib, edits: CibEdits): void {
   for (const present of readFencing(cib).devices) {
     const device = wanted.find(({ id }) => id === present.id);
     const element = findResource(cib, present.id);
@@ -73,7 +73,7 @@ export function editDevices(wanted: readonly Device[], cib: Cib, edits: Edits): 
 }
 
 /** Adds to `edits` the failure-timeout that earlier releases did not give their devices, unless the administrator has set one. */
-export function editFailureTimeouts(cib: Cib, edits: Edits): void {
+export function editFailureTimeouts(cib: Cib, edits: CibEdits): void {
   const name = 'failure-timeout';
   const hasOne = (element: XmlElement): boolean =>
     descendants(element, 'nvpair').some(({ attributes }) => attributes.name === name);
@@ -91,7 +91,7 @@ function isOwnDevice({ attributes: { id = '', class: kind } }: XmlElement, cib: 
   const hasBan = clusterNodes(cib).some(
     (node) => id === fenceId(node) && findConstraint(cib, `${id}${banInfix}${node}`),
   );
-  return kind === 'stonith' && (hasBan || isArbiterId(id) || id === fenceId(everyNode));
+  return kind === 'stonith' && (hasBan || isArbiterId(id) || id === fenceId(anyTarget));
 }
 
 /** The arbiter and its copies. */
@@ -105,7 +105,7 @@ export function addedParameters(cib: Cib): XmlElement[] {
     const marks = nvpairsOf(device, 'meta_attributes').filter(({ attributes }) => attributes.name === powerOnAttribute);
     const isAdded = ({ attributes: { id, name = '', value } }: XmlElement): boolean =>
       id === addedId(device.attributes.id ?? '', name) ||
-      (marks.length > 0 && name === 'pcmk_on_action' && value === skippedPowerOn.pcmk_on_action);
+      (marks.length > 0 && name === 'pcmk_on_action' && value === noPowerOnParams.pcmk_on_action);
     return [...nvpairsOf(device, 'instance_attributes').filter(isAdded), ...marks];
   });
 }
@@ -115,7 +115,7 @@ function addedId(device: string, name: string): string {
 }
 
 function pairXml(device: XmlElement, setName: string, id: string, name: string, value: string): string {
-  const setId = unconditionalSets(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
+  const setId = nvsetsWithoutRules(device, setName)[0]?.attributes.id ?? `${device.attributes.id}-${setName}`;
   const pair = `<nvpair id="${id}" name="${name}" value="${xmlAttribute(value)}"/>`;
   return `<primitive id="${device.attributes.id}"><${setName} id="${setId}">${pair}</${setName}></primitive>`;
 }

@@ -83,7 +83,7 @@ function falseSuccess(fencing: Fencing, node: string, used: readonly Device[]): 
 
 /** Why a level, or a device on its own, can never succeed. */
 function whyFails(fencing: Fencing, { index, devices = [] }: Partial<Level>, node: string): string | undefined {
-  const spent = spentArbiters(fencing, node).find(({ level }) => level.index === index);
+  const spent = skippedLevels(fencing, node).find(({ level }) => level.index === index);
   if (spent) return `level ${index} is never tried, since ${spent.arbiter} has run in an earlier level`;
   const action = devices.length === 1 && fencing.reboots ? 'reboot' : 'off';
   for (const id of devices) {
@@ -112,7 +112,7 @@ function whyTooSlow(fencing: Fencing, device: Device, action: 'off' | 'reboot'):
 }
 
 /** The levels that Pacemaker skips, because it has run their arbiter in an earlier level and runs no device twice. */
-export function spentArbiters(fencing: Fencing, node: string): { readonly level: Level; readonly arbiter: string }[] {
+export function skippedLevels(fencing: Fencing, node: string): { readonly level: Level; readonly arbiter: string }[] {
   const levels = levelsFor(fencing, node);
   return levels.flatMap((level) => {
     const earlier = levels.filter(({ index }) => index < level.index).flatMap(({ devices }) => devices);

@@ -1,11 +1,10 @@
 import { definition as fenceAgent } from '../../../agents/fence_xcatha';
 import { durationMs } from '../../ocf/duration';
 import {
-  actsOnTarget,
+  anyTarget,
   arbiterId,
   type Device,
   type DeviceKind,
-  everyNode,
   fenceId,
   hostsOf,
   isArbiterId,
@@ -14,6 +13,7 @@ import {
   mayFence,
   newDevice,
   nthArbiterId,
+  reallyFences,
   watchdogId,
 } from '../../pacemaker/fencing/devices';
 import {
@@ -30,7 +30,7 @@ import {
   levelsFor,
   succeedsWithoutFencing,
 } from '../../pacemaker/fencing/topology';
-import type { FenceRequest } from './request';
+import type { FenceDeviceSpec } from './request';
 
 // What a cluster's fencing becomes when the requested devices and the arbiter are registered.
 
@@ -41,7 +41,7 @@ import type { FenceRequest } from './request';
 const arbiterHandling = { pcmk_action_limit: '-1', pcmk_off_retries: '1' };
 
 /** The cluster's fencing once these devices are registered. The arbiter is not added to a topology that an administrator has made. */
-export function plannedFencing(existing: Fencing, fences: readonly FenceRequest[]): Fencing {
+export function plannedFencing(existing: Fencing, fences: readonly FenceDeviceSpec[]): Fencing {
   const added = fences.filter(({ node }) => !deviceOf(existing, fenceId(node))).map(requestedDevice);
   const fencing = { ...existing, devices: [...existing.devices, ...added] };
   const requested = fences.map(({ node }) => node);
@@ -53,7 +53,7 @@ export function plannedFencing(existing: Fencing, fences: readonly FenceRequest[
 }
 
 /** Pacemaker's "on" does nothing with this setting. A device that is alone in its level is asked to reboot instead, and is not affected. */
-export const skippedPowerOn = { pcmk_on_action: 'metadata' } as const;
+export const noPowerOnParams = { pcmk_on_action: 'metadata' } as const;
 
 /** Leaves a BMC's "on" to the arbiter, unless the site has chosen the actions, or Pacemaker has to tell the agent which host is meant. */
 function deferPowerOn(device: Device): Device {
@@ -61,14 +61,14 @@ function deferPowerOn(device: Device): Device {
   const hasAddress = names.includes('ip') || names.includes('ipaddr');
   const isCustom = names.some((name) => /^(pcmk_((reboot|off|on)_action|host_(map|argument))|action)$/.test(name));
   if (!isIpmi(device) || !hasAddress || isCustom) return device;
-  return { ...device, params: { ...device.params, ...skippedPowerOn }, defersPowerOn: true };
+  return { ...device, params: { ...device.params, ...noPowerOnParams }, defersPowerOn: true };
 }
 
 /** Adds the arbiter: in front of each level that can harm a healthy node, and in new levels for those of these nodes that have none. */
 export function withNewArbiter(fencing: Fencing, nodes: readonly string[]): Fencing {
   const guarded = (level: Level): Level => {
     const devices = level.devices.filter((id) => !isArbiterId(id));
-    return canHarm(fencing, level) ? { ...level, devices: [arbiterId, ...devices] } : level;
+    return levelNeedsArbiter(fencing, level) ? { ...level, devices: [arbiterId, ...devices] } : level;
   };
   const arbiter =
     deviceOf(fencing, arbiterId) ?? newDevice(arbiterId, fenceAgent.name, { pcmk_host_list: nodes.join(',') });
@@ -77,7 +77,7 @@ export function withNewArbiter(fencing: Fencing, nodes: readonly string[]): Fenc
 }
 
 /** Whether a level has a device that a node without a network could use against a healthy one. */
-export function canHarm({ devices }: Fencing, level: Level): boolean {
+export function levelNeedsArbiter({ devices }: Fencing, level: Level): boolean {
   return devices.some((device) => needsArbiter(device) && level.devices.includes(device.id));
 }
 
@@ -131,8 +131,8 @@ export function arbiterTimingCorrections(fencing: Fencing, arbiter: Device): Rec
 }
 
 /** A device as the set-up registers it, before it is put behind the arbiter. */
-export function requestedDevice({ node, agent, params, traits }: FenceRequest): Device {
-  const knowsNode = node === everyNode || Object.keys(params).some((name) => /^pcmk_host_(list|map|check)$/.test(name));
+export function requestedDevice({ node, agent, params, traits }: FenceDeviceSpec): Device {
+  const knowsNode = node === anyTarget || Object.keys(params).some((name) => /^pcmk_host_(list|map|check)$/.test(name));
   const device = newDevice(fenceId(node), agent, params, traits);
   const sbdMs = agent === 'fence_sbd' ? sbdTimeoutMs(device) : undefined;
   const sbdTime = secondsText(Math.max(sbdMs ?? 0, 60_000));
@@ -183,11 +183,11 @@ function siblingsOf(levels: readonly Level[], { by, target }: Level): Level[] {
 /** Plans the levels. In this function and those that it calls, all copies of the arbiter have the same id. */
 function arrange(fencing: Fencing, requested: readonly string[]): Level[] {
   const repaired = { ...fencing, levels: fencing.levels.flatMap((level) => repair(fencing, level)) };
-  const needsPattern = requested.includes(everyNode) && repaired.levels.every(({ by }) => by === 'target');
+  const needsPattern = requested.includes(anyTarget) && repaired.levels.every(({ by }) => by === 'target');
   const common = needsPattern
-    ? place(everyNode, devicesFor(fencing, everyNode, requested).map(levelOf), [], fencing)
+    ? place(anyTarget, devicesFor(fencing, anyTarget, requested).map(levelOf), [], fencing)
     : [];
-  const nodes = new Set([...requested.filter((node) => node !== everyNode), ...fencing.nodes.map(({ name }) => name)]);
+  const nodes = new Set([...requested.filter((node) => node !== anyTarget), ...fencing.nodes.map(({ name }) => name)]);
   const own = [...nodes].flatMap((node) => {
     const present = levelsFor(repaired, node);
     const wanted = orderFor(repaired, node, requested);
@@ -225,7 +225,7 @@ function orderFor(fencing: Fencing, node: string, requested: readonly string[]):
 function needsLevels(fencing: Fencing, node: string, requested: readonly string[]): boolean {
   const arbiter = deviceOf(fencing, arbiterId);
   return (
-    requested.includes(node) || requested.includes(everyNode) || (arbiter !== undefined && mayFence(arbiter, node))
+    requested.includes(node) || requested.includes(anyTarget) || (arbiter !== undefined && mayFence(arbiter, node))
   );
 }
 
@@ -237,13 +237,13 @@ const kindOrder: readonly DeviceKind[] = ['kdump', 'power', 'storage', 'watchdog
  * the one for all nodes, then the site's.
  */
 function devicesFor({ devices }: Fencing, node: string, requested: readonly string[]): Device[] {
-  const preferred = [fenceId(node), fenceId(everyNode)];
+  const preferred = [fenceId(node), fenceId(anyTarget)];
   const fits = (device: Device): boolean =>
-    node === everyNode ? device.id === fenceId(everyNode) || hostsOf(device) === undefined : mayFence(device, node);
+    node === anyTarget ? device.id === fenceId(anyTarget) || hostsOf(device) === undefined : mayFence(device, node);
   const isOthers = (device: Device): boolean => isRequested(device, requested) && !preferred.includes(device.id);
   const rank = ({ id }: Device): number => (preferred.includes(id) ? preferred.indexOf(id) : preferred.length);
   return devices
-    .filter((device) => (device.isEnabled || isRequested(device, requested)) && actsOnTarget(device))
+    .filter((device) => (device.isEnabled || isRequested(device, requested)) && reallyFences(device))
     .filter((device) => fits(device) && !isOthers(device))
     .sort((one, other) => kindOrder.indexOf(one.kind) - kindOrder.indexOf(other.kind) || rank(one) - rank(other));
 }
@@ -267,7 +267,7 @@ function place(node: string, order: Order, present: readonly Level[], { levels }
   const newLevel = (index: number): Omit<Level, 'devices'> => {
     let id = `${fenceId(node)}-level-${index}`;
     while (levels.some((level) => level.id === id)) id += '-1';
-    return node === everyNode
+    return node === anyTarget
       ? { id, index, by: 'target-pattern', target: anyNode }
       : { id, index, by: 'target', target: node };
   };
@@ -291,20 +291,20 @@ function repair(fencing: Fencing, level: Level): Level[] {
   }
   const siblings = siblingsOf(fencing.levels, level);
   const firstEmpty = siblings.find((sibling) => isArbitrated(sibling) && !hasDevice(fencing, sibling));
-  const node = level.by === 'target' ? level.target : everyNode;
+  const node = level.by === 'target' ? level.target : anyTarget;
   const spare = devicesFor(fencing, node, [])
     .filter(needsArbiter)
     .filter(({ id }) => !siblings.some(({ devices }) => devices.includes(id)));
   const [best] = spare;
   if (level !== firstEmpty || best === undefined) return [];
   // Several of the site's power devices go into one level, because each may cut only one power supply.
-  const isEnough = [fenceId(node), fenceId(everyNode)].includes(best.id);
+  const isEnough = [fenceId(node), fenceId(anyTarget)].includes(best.id);
   const together = isEnough ? [] : spare.filter((device) => device.kind === 'power' && !isSbd(device));
   return [{ ...level, devices: [arbiterId, ...(together.length > 0 ? together : [best]).map(({ id }) => id)] }];
 }
 
 function hasDevice(fencing: Fencing, { devices }: Level): boolean {
-  return fencing.devices.some((device) => devices.includes(device.id) && actsOnTarget(device));
+  return fencing.devices.some((device) => devices.includes(device.id) && reallyFences(device));
 }
 
 /** Returns the nodes for the arbiter's pcmk_host_list, or undefined if it must apply to all nodes. */

@@ -4,14 +4,14 @@ import { readSecretLine } from '../../host/files/secret-file';
 import { readTextFile } from '../../host/files/text-file';
 import { Failure, messageOf } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
-import { everyNode, type Traits } from '../../pacemaker/fencing/devices';
-import { whyUnstorable } from '../configuration/quoting';
+import { anyTarget, type DeviceProperties } from '../../pacemaker/fencing/devices';
+import { whyCibCannotStore } from '../configuration/quoting';
 import { sbdDisks, sbdFiles } from './traits';
 
 // Reads --fence and --sbd into the devices that they ask for.
 
 /** A fencing device to register. */
-export interface FenceRequest {
+export interface FenceDeviceSpec {
   /** The target: a node, or `all`. */
   readonly node: string;
   /** The fence agent, such as fence_ipmilan. */
@@ -20,7 +20,7 @@ export interface FenceRequest {
   /** The names of the parameters that must not appear in any program's arguments. */
   readonly secrets?: readonly string[] | undefined;
   /** Unset until the agent's meta-data has been read. */
-  readonly traits?: Traits | undefined;
+  readonly traits?: DeviceProperties | undefined;
 }
 
 /** The values of --fence and --sbd. `fencing` is false with --no-fencing. */
@@ -31,7 +31,7 @@ export interface FenceOptions {
 }
 
 /** The syntax of --fence. */
-export const fenceForm = 'NODE=AGENT:key=value,key=value';
+export const fenceOptionSyntax = 'NODE=AGENT:key=value,key=value';
 
 /** The keys of passwords, which must be given in a file. */
 const passwordKey = /^(passwd|password|pass|snmp_auth_passwd|snmp_priv_passwd|token|secret_?key)$/i;
@@ -61,12 +61,12 @@ export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): stri
  * @throws Failure `bad-option` (2) for a syntax error, a file that is unreadable or that others can read, or a value that the CIB cannot
  * hold.
  */
-export function readFence(text: string): FenceRequest {
+export function parseFenceOption(text: string): FenceDeviceSpec {
   const parsed = parseFence(text);
   if (typeof parsed === 'string') throw new Failure('bad-option', `--fence ${text.split(':')[0]}: ${parsed}`);
   const params = Object.entries(parsed.params).map(([key, given]) => {
     const value = given.startsWith('@/') ? secretFrom(given.slice(1)) : given;
-    const problem = whyUnstorable(value);
+    const problem = whyCibCannotStore(value);
     if (problem) throw new Failure('bad-option', `--fence ${parsed.node}: ${key} ${problem}: choose another value`);
     return [key, value];
   });
@@ -89,7 +89,7 @@ export function exposedSecretWarnings(text: string): string[] {
 }
 
 /** Returns a warning for each value that reaches the CIB intact, but from which the stock fence agents strip quotes or spaces. */
-export function strippedValueWarnings({ node, params }: FenceRequest): string[] {
+export function strippedValueWarnings({ node, params }: FenceDeviceSpec): string[] {
   return Object.entries(params).flatMap(([key, value]) => {
     const quoted = /^".*"$/s.test(value.trimEnd()) ? ['is enclosed in double quotes'] : [];
     const found = [...quoted, ...(value === value.trimEnd() ? [] : ['ends in a space'])].join(' and ');
@@ -101,10 +101,10 @@ export function strippedValueWarnings({ node, params }: FenceRequest): string[] 
  * Returns the device with its values as given, or an error message. A literal password is rejected, because every user can see a command
  * line.
  */
-function parseFence(text: string): FenceRequest | string {
+function parseFence(text: string): FenceDeviceSpec | string {
   const [, node, agent, rest] = /^([\w.-]+)=([\w.-]+)(?::(.*))?$/s.exec(text) ?? [];
   if (node === undefined || agent === undefined) {
-    return `must be ${fenceForm} (or ${everyNode}=… for one that fences every node), for example mn1=fence_ipmilan:lanplus=1,ip=10.0.0.11,username=root,password=@/root/ipmi.password`;
+    return `must be ${fenceOptionSyntax} (or ${anyTarget}=… for one that fences every node), for example mn1=fence_ipmilan:lanplus=1,ip=10.0.0.11,username=root,password=@/root/ipmi.password`;
   }
   const params: Record<string, string> = {};
   for (const pair of rest === undefined ? [] : pairsOf(rest)) {
@@ -140,13 +140,13 @@ function secretFrom(file: string): string {
  * Returns the SBD (storage-based death) fencing device for all nodes, with the disks from this node's SBD configuration.
  * @throws Failure `fence-unknown` if SBD is not configured here, or is diskless.
  */
-export function sbdFence(read: (file: string) => string | undefined = readTextFile): FenceRequest {
+export function sbdDeviceSpec(read: (file: string) => string | undefined = readTextFile): FenceDeviceSpec {
   const file = sbdFiles.find((candidate) => read(candidate) !== undefined);
   const way = remedy`configure SBD with a disk on both nodes first: ${{ enableSbd: true }}`;
   if (file === undefined)
     throw failureOf('fence-unknown', problem(`--sbd: there is no ${sbdFiles.join(' and no ')}`, way));
   const devices = sbdDisks(read);
-  if (devices.length > 0) return { node: everyNode, agent: 'fence_sbd', params: { devices: devices.join(',') } };
+  if (devices.length > 0) return { node: anyTarget, agent: 'fence_sbd', params: { devices: devices.join(',') } };
   const diskless = 'diskless SBD is off (it needs stonith-watchdog-timeout, and on two nodes a quorum device)';
   throw failureOf('fence-unknown', problem(`--sbd: ${file} names no disk (SBD_DEVICE), and ${diskless}`, way));
 }
@@ -155,7 +155,7 @@ export function sbdFence(read: (file: string) => string | undefined = readTextFi
  * Returns the devices that the options name, with their secrets read from the files. Diskless SBD needs no device; the general fencing
  * check decides whether it is sufficient. @throws Failure `bad-option`, `fence-unknown`.
  */
-export function fencesOf({ fences = [], sbd }: FenceOptions, hasWatchdog = false): FenceRequest[] {
+export function requestedDevices({ fences = [], sbd }: FenceOptions, hasWatchdog = false): FenceDeviceSpec[] {
   const needsDevice = sbd && !(hasWatchdog && sbdDisks().length === 0);
-  return [...fences.map(readFence), ...(needsDevice ? [sbdFence()] : [])];
+  return [...fences.map(parseFenceOption), ...(needsDevice ? [sbdDeviceSpec()] : [])];
 }

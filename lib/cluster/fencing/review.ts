@@ -15,14 +15,14 @@ import type { GroupOptions } from '../configuration/resources';
 import { bannedNodes, registeredParameters } from '../state/group';
 import { fencingGap, unusedDevices } from './gaps';
 import { isArbitrated, plannedFencing } from './plan';
-import { exposedSecretWarnings, type FenceOptions, type FenceRequest, strippedValueWarnings } from './request';
+import { exposedSecretWarnings, type FenceDeviceSpec, type FenceOptions, strippedValueWarnings } from './request';
 import { inspectDevice, inspectDevices } from './traits';
 
 // Refuses fencing that would not work, and warns about devices that will not have the expected effect.
 
 /** The part of a registration that concerns fencing. */
 export interface FencingRequest {
-  readonly fences?: readonly FenceRequest[] | undefined;
+  readonly fences?: readonly FenceDeviceSpec[] | undefined;
   readonly noFencing?: boolean | undefined;
   /** The nodes that can run the group. Default: all that an earlier --nodes has not excluded. */
   readonly nodes?: readonly string[] | undefined;
@@ -36,7 +36,7 @@ export interface FencingRequest {
  */
 export async function reviewFencing(
   cib: Cib,
-  requested: readonly FenceRequest[],
+  requested: readonly FenceDeviceSpec[],
   options: GroupOptions & FenceOptions & Pick<FencingRequest, 'nodes' | 'unlisted'>,
   deadline: Deadline,
 ): Promise<Message[]> {
@@ -69,7 +69,7 @@ export async function examineFencing(cib: Cib, request: FencingRequest) {
  * Adds the agent's traits, and rejects a device that cannot work. Pacemaker would accept it, and fail only when it has to fence. @throws
  * Failure `fence-unknown`.
  */
-async function withTraits(fence: FenceRequest): Promise<FenceRequest> {
+async function withTraits(fence: FenceDeviceSpec): Promise<FenceDeviceSpec> {
   const { node, agent, params } = fence;
   const traits = await inspectDevice(fence);
   if (traits === undefined) {
@@ -112,7 +112,7 @@ function withoutFencing(seen: string, advice: Remedy): Failure {
 }
 
 /** Returns warnings about devices that will not have the effect that the administrator expects. */
-export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): Message[] {
+export function fencingWarnings(cib: Cib, fences: readonly FenceDeviceSpec[]): Message[] {
   const kept = fences.flatMap((fence) => {
     const id = fenceId(fence.node);
     const device = findResource(cib, id);
@@ -137,7 +137,7 @@ export function fencingWarnings(cib: Cib, fences: readonly FenceRequest[]): Mess
 }
 
 /** The parameters of a requested device that the CIB has with another value, or not at all. */
-function differingParameters({ node, params }: FenceRequest, cib: Cib): string[] {
+function differingParameters({ node, params }: FenceDeviceSpec, cib: Cib): string[] {
   const stored = readDevices(cib).find(({ id }) => id === fenceId(node))?.params ?? {};
   return Object.keys(params).filter((name) => stored[name] !== params[name]);
 }
@@ -146,7 +146,7 @@ function differingParameters({ node, params }: FenceRequest, cib: Cib): string[]
  * Verifies that the CIB has these devices exactly as requested. Otherwise a password that was altered on its way there would be noticed only
  * when a fencing fails. The error contains no values. @throws Failure `value-altered`.
  */
-export function requireValues(fences: readonly FenceRequest[], cib: Cib): void {
+export function verifyStoredDevices(fences: readonly FenceDeviceSpec[], cib: Cib): void {
   for (const fence of fences) {
     const id = fenceId(fence.node);
     const stored = readDevices(cib, { [id]: fence.traits }).find((device) => device.id === id);
@@ -162,7 +162,7 @@ export function requireValues(fences: readonly FenceRequest[], cib: Cib): void {
 
 /** Loads devices into an empty configuration, to see whether this node's Pacemaker can store them. @throws Failure `value-altered`. */
 async function requireStorableDevices(
-  fences: readonly FenceRequest[],
+  fences: readonly FenceDeviceSpec[],
   options: GroupOptions,
   access: ClusterAccess,
 ): Promise<void> {
@@ -171,6 +171,6 @@ async function requireStorableDevices(
   await draftPatch(empty, access, async (draft) => {
     const input = render(buildModel(options, { fences }), 'cib');
     await runToolOk('cibadmin', ['--modify', '--allow-create', '--xml-pipe'], draft.access, { input });
-    requireValues(fences, await queryCib(draft.access));
+    verifyStoredDevices(fences, await queryCib(draft.access));
   });
 }

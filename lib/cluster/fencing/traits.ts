@@ -2,27 +2,27 @@ import { parseShellVariables } from '../../host/files/shell-variables';
 import { readTextFile } from '../../host/files/text-file';
 import { run } from '../../host/programs/run';
 import { type Cib, descendants, isTrue, parseXml } from '../../pacemaker/cib';
-import { type Device, isSbd, readDevices, type Traits } from '../../pacemaker/fencing/devices';
+import { type Device, type DeviceProperties, isSbd, readDevices } from '../../pacemaker/fencing/devices';
 
 // Properties of a fencing device that are not in the CIB. They come from its agent's meta-data, and for SBD from the disk.
 
 const timeoutMs = 20_000;
 
 /** The traits of a device, as far as this node can find them out; undefined where it does not have the agent. */
-export async function inspectDevice(device: Pick<Device, 'agent' | 'params'>): Promise<Traits | undefined> {
+export async function inspectDevice(device: Pick<Device, 'agent' | 'params'>): Promise<DeviceProperties | undefined> {
   const { code, stdout } = await run('stonith_admin', ['--metadata', '--agent', device.agent], { timeoutMs });
   if (code !== 0) return undefined;
-  return { ...(await traitsIn(stdout)), msgwaitMs: isSbd(device) ? await msgwaitOf(device.params) : undefined };
+  return { ...(await parseMetadata(stdout)), msgwaitMs: isSbd(device) ? await msgwaitOf(device.params) : undefined };
 }
 
 /** The traits of the cluster's devices, by their ids. */
-export async function inspectDevices(cib: Cib): Promise<Record<string, Traits | undefined>> {
+export async function inspectDevices(cib: Cib): Promise<Record<string, DeviceProperties | undefined>> {
   const devices = readDevices(cib).filter(({ kind }) => kind === 'power' || kind === 'storage');
   return Object.fromEntries(await Promise.all(devices.map(async (device) => [device.id, await inspectDevice(device)])));
 }
 
 /** An agent that cuts off storage marks its "on" as automatic. If the target has to run that action itself, the device provides unfencing. */
-export async function traitsIn(metadata: string): Promise<Traits> {
+export async function parseMetadata(metadata: string): Promise<DeviceProperties> {
   const actions = descendants(await parseXml(metadata, 'stonith_admin --metadata'), 'action');
   const on = actions.find(({ attributes }) => attributes.name === 'on')?.attributes;
   const cutsStorage = isTrue(on?.automatic);

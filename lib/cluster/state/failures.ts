@@ -2,10 +2,10 @@ import { durationMs } from '../../ocf/duration';
 import { idOfReason } from '../../ocf/exit-reasons';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type Cib, descendants, findResource, nodeStates } from '../../pacemaker/cib';
-import { type ClusterAction, monitorOfAttribute } from '../../pacemaker/deferred-degraded';
+import { type ClusterAction, parseDegradedAttribute } from '../../pacemaker/deferred-degraded';
 import { storageIds } from './dependencies';
 import { failCounts, isFailureOutdated, operations } from './history';
-import type { FailedAction, Situation } from './situation';
+import type { ClusterStatus, FailedAction } from './situation';
 
 /** A monitor that reports a resource as degraded on a node. */
 type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'reason'>;
@@ -14,9 +14,9 @@ type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'rea
  * What has `failed` in the group and its storage since the last cleanup, and which of its resources are `degraded`. Pacemaker keeps one
  * failed result per resource and node, and "degraded" overwrites it: `counts` are the fail counts that are left without their action.
  */
-export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly situation: Situation }) {
+export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly situation: ClusterStatus }) {
   const history = operations(cib);
-  const published = deferredResults(cib);
+  const published = degradedFromAttributes(cib);
   const ids = [...situation.resources.map(({ id }) => id), ...storageIds(cib)];
   const own = situation.failures.filter(({ resource }) => ids.includes(resource));
   const recorded = own.filter(({ code }) => code === ReturnCode.degraded);
@@ -40,10 +40,10 @@ export function groupFailures({ cib, situation }: { readonly cib: Cib; readonly 
 }
 
 /** Returns the degraded results that monitors have published in node attributes. */
-export function deferredResults(cib: Cib): DegradedResult[] {
+export function degradedFromAttributes(cib: Cib): DegradedResult[] {
   return nodeStates(cib).flatMap((state) =>
     descendants(state, 'nvpair').flatMap(({ attributes: { name = '', value: reason } }) => {
-      const monitor = monitorOfAttribute(name);
+      const monitor = parseDegradedAttribute(name);
       const node = state.attributes.uname ?? '';
       return monitor && reason && !isReplaced(monitor, cib) ? [{ ...monitor, node, reason }] : [];
     }),

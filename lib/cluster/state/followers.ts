@@ -2,17 +2,17 @@ import { splitAlias } from '../../host/network/interfaces';
 import { canonicalIp, prefixLength } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { type Cib, isFalse, metaOf, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
-import { isAddressId, type SiteUnit, unitPrefix } from '../configuration/followers';
+import { type CustomUnit, isAddressId, unitPrefix } from '../configuration/followers';
 import { groupId, provider } from '../configuration/model';
 import { vip } from '../configuration/resources';
 
 /** The registered resources that follow the management node, other than those that every pair has, in start order. */
-export function followerIds(cib: Cib): string[] {
-  return [...furtherPartIds(cib), ...registeredUnits(cib).map(({ id }) => id)];
+export function colocatedIds(cib: Cib): string[] {
+  return [...addressResourceIds(cib), ...registeredUnits(cib).map(({ id }) => id)];
 }
 
 /** The followers without which the management node is not active. */
-export function furtherPartIds(cib: Cib): string[] {
+export function addressResourceIds(cib: Cib): string[] {
   return addressResources(cib).map(({ attributes: { id = '' } }) => id);
 }
 
@@ -36,7 +36,7 @@ export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: 
 }
 
 /** The site's units that are registered, in start order, each with the id of its resource. */
-export function registeredUnits(cib: Cib): (SiteUnit & { readonly id: string })[] {
+export function registeredUnits(cib: Cib): (CustomUnit & { readonly id: string })[] {
   return primitives(cib).flatMap((resource) => {
     const { id = '', class: standard, type = '' } = resource.attributes;
     if (!id.startsWith(unitPrefix) || standard !== 'systemd') return [];

@@ -16,10 +16,10 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { epochSecondsOf, localTime } from '../../pacemaker/time';
-import { isBesideGroup } from '../configuration/followers';
+import { isUngroupedCoreId } from '../configuration/followers';
 import { filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
-import { furtherPartIds } from './followers';
+import { addressResourceIds } from './followers';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {
@@ -38,7 +38,7 @@ export function bannedNodes(cib: Cib): string[] {
 }
 
 /** Whether the group is registered stopped: it is banned from all nodes until the last one is set up. */
-export function waitsForLastNode(cib: Cib): boolean {
+export function isBannedEverywhere(cib: Cib): boolean {
   const banned = bannedNodes(cib);
   return banned.length > 0 && banned.length === clusterNodes(cib).length;
 }
@@ -47,8 +47,8 @@ export function waitsForLastNode(cib: Cib): boolean {
 const ownIds: readonly string[] = [groupId, ...resourceDefinitions.map(({ name }) => name)];
 
 /** The group and those of its resources that are stopped by target-role. */
-export function stoppedOnPurpose(cib: Cib): string[] {
-  return [...ownIds, ...furtherPartIds(cib)].filter((id) => isStoppedByRole(findResource(cib, id)));
+export function disabledResourceIds(cib: Cib): string[] {
+  return [...ownIds, ...addressResourceIds(cib)].filter((id) => isStoppedByRole(findResource(cib, id)));
 }
 
 /** The resources whose fail counts xcatha-retry.timer may clear, in start order. None where it is turned off. */
@@ -58,7 +58,7 @@ export function retriedResources(cib: Cib): string[] {
   return [
     ...(isTrue(setting(filesystemId)) ? [filesystemId] : []),
     ...resourceDefinitions.map(({ name }) => name),
-    ...furtherPartIds(cib),
+    ...addressResourceIds(cib),
   ];
 }
 
@@ -74,7 +74,7 @@ export interface MoveConstraint {
 }
 
 function isMove({ attributes: { id = '', rsc = '' } }: XmlElement): boolean {
-  return /^cli-(ban|prefer)-/.test(id) && (ownIds.includes(rsc) || isBesideGroup(rsc));
+  return /^cli-(ban|prefer)-/.test(id) && (ownIds.includes(rsc) || isUngroupedCoreId(rsc));
 }
 
 /** All move constraints on the group and its resources. */

@@ -84,14 +84,14 @@ export function isFailureOutdated(
   if (said.interval === 0) return !own.every(isProbe);
   const isSame = ({ task, interval }: OperationRecord) => task === 'monitor' && interval === said.interval;
   // The monitors share one entry for their failures, which the other one may have overwritten since.
-  const last = latest(own.filter(({ task, code }) => task === 'monitor' && code !== 0))?.since ?? 0;
+  const last = latestOperation(own.filter(({ task, code }) => task === 'monitor' && code !== 0))?.since ?? 0;
   return own.some((one) => one.code === 0 && one.since > last && (one.task === 'start' || isSame(one)));
 }
 
 export const isProbe = ({ task, interval }: OperationRecord) => task === 'monitor' && interval === 0;
 
 /** Returns the operation that began last. */
-export function latest(operations: readonly OperationRecord[]): OperationRecord | undefined {
+export function latestOperation(operations: readonly OperationRecord[]): OperationRecord | undefined {
   return operations.toSorted((one, other) => other.since - one.since)[0];
 }
 
@@ -106,12 +106,13 @@ export function groupStarts(history: readonly OperationRecord[], node: string): 
   // A node that was fenced has no stop on record, but the group has started elsewhere since.
   const isStartElsewhere = (one: OperationRecord) => one.node !== node && one.task === 'start' && one.code === 0;
   const left =
-    latest(history.filter((one) => isStartElsewhere(one) && groupResources.some(({ name }) => name === one.resource)))
-      ?.since ?? 0;
+    latestOperation(
+      history.filter((one) => isStartElsewhere(one) && groupResources.some(({ name }) => name === one.resource)),
+    )?.since ?? 0;
   for (const { name } of [...groupResources].reverse()) {
     const own = history.filter((one) => one.resource === name && one.node === node);
     const next = found[0]?.since ?? Number.POSITIVE_INFINITY;
-    const start = latest(own.filter(({ task, since }) => task === 'start' && since >= left && since <= next));
+    const start = latestOperation(own.filter(({ task, since }) => task === 'start' && since >= left && since <= next));
     if (start && !own.some((one) => showsStopped(one) && one.since > start.since)) found.unshift(start);
   }
   return found;

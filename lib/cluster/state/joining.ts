@@ -1,5 +1,5 @@
 import { uptimeSeconds } from '../../host/clock';
-import { changingUnits, isActive } from '../../host/programs/units';
+import { isActive, unitsWithJobs } from '../../host/programs/units';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { thisNode } from '../../pacemaker/access';
 import { clusterState } from '../../pacemaker/crm-mon';
@@ -13,7 +13,7 @@ const joinSeconds = 60;
  */
 export async function awaitJoin(say: (text: string) => void): Promise<void> {
   const deadline = Deadline.in(joinSeconds * 1000);
-  const changed = await changingUnits(['pacemaker'], uptimeSeconds() - joinSeconds, deadline);
+  const changed = await unitsWithJobs(['pacemaker'], uptimeSeconds() - joinSeconds, deadline);
   if (changed.length === 0 || !(await isActive('pacemaker', deadline)) || (await hasJoined(deadline))) return;
   say('Pacemaker has just started: waiting until this node has joined the cluster');
   await waitUntil(() => hasJoined(deadline), deadline, 1000);

@@ -7,7 +7,7 @@ import { type Cib, listedNodes } from '../../pacemaker/cib';
 import { type OperationRecord, parseOperation, pendingCode } from './history';
 
 /** A logged event that caused a move, or is part of one. */
-export interface Notice {
+export interface LogEvent {
   /** In seconds since 1970. */
   readonly at: number;
   /** Whether `at` has sub-second precision, which libqb before 2.0 does not log. */
@@ -27,7 +27,7 @@ export interface ClusterLog {
   /** The newest first. */
   readonly operations: readonly OperationRecord[];
   /** The oldest first. */
-  readonly notices: readonly Notice[];
+  readonly notices: readonly LogEvent[];
 }
 
 export const emptyLog: ClusterLog = { operations: [], notices: [] };
@@ -129,7 +129,7 @@ const notices = [
 
 /** Parses lines of the log. They have no year, so the latest possible one is assumed. */
 export function parseLog(text: string, names: ReadonlyMap<string, string>, now: Date): ClusterLog {
-  const found: Notice[] = [];
+  const found: LogEvent[] = [];
   const replay = new Replay(names);
   for (const line of text.split('\n')) {
     const [, time = '', daemon, said] = /^(\S+ +\d+ [\d:.]+) \S+ pacemaker-(\w+)[ [].*?\t?\w+: (.*)$/.exec(line) ?? [];

@@ -4,28 +4,28 @@ import { withoutInstance } from '../../pacemaker/crm-mon';
 import { pingId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
 import { storageIds } from './dependencies';
-import { followerIds, furtherPartIds, registeredUnits } from './followers';
+import { addressResourceIds, colocatedIds, registeredUnits } from './followers';
 import { isProbe, operations } from './history';
 
 // Pacemaker probes each resource once when a node joins. "Not installed" then bans the resource from that node until it is probed again.
 // It is no failure: crm_mon shows it only once the resource can run nowhere, and neither a cleanup nor failure-timeout clears it.
 
 /** The primitives without which a node cannot take over. */
-export function essentialIds(cib: Cib): string[] {
+export function requiredPrimitiveIds(cib: Cib): string[] {
   return [
     ...resourceDefinitions.map(({ name }) => name),
-    ...furtherPartIds(cib),
+    ...addressResourceIds(cib),
     ...registeredUnits(cib).flatMap(({ id, critical }) => (critical ? [id] : [])),
     ...storageIds(cib),
   ].filter((id) => findResource(cib, id));
 }
 
 /** The essential primitives, and all others that serve the management node. */
-export function relatedIds(cib: Cib): string[] {
+export function allOwnPrimitiveIds(cib: Cib): string[] {
   const helpers = primitives(cib).flatMap(({ attributes: { id = '', class: kind } }) =>
     kind === 'stonith' || id === pingId ? [id] : [],
   );
-  return [...new Set([...essentialIds(cib), ...followerIds(cib), ...helpers])];
+  return [...new Set([...requiredPrimitiveIds(cib), ...colocatedIds(cib), ...helpers])];
 }
 
 /** Those of `ids` that their last probe has banned from a node. An invalid parameter has the same effect. */

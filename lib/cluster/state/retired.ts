@@ -7,7 +7,7 @@ import { registeredExtraVips, registeredUnits } from './followers';
 import { registeredParameters } from './group';
 
 /** What `xcatha-setup retire` takes out of the pair. */
-export interface Retired {
+export interface RetiredItems {
   readonly shares: readonly string[];
   /** Names without `.service`. */
   readonly units: readonly string[];
@@ -22,7 +22,7 @@ export function registeredShares(cib: Cib): string[] {
 }
 
 /** Those of them that the cluster still has. */
-export function stillRegistered({ shares, units, extraVips }: Retired, cib: Cib) {
+export function retiredButRegistered({ shares, units, extraVips }: RetiredItems, cib: Cib) {
   return {
     shares: registeredShares(cib).filter((path) => shares.includes(path)),
     units: registeredUnits(cib).filter(({ name }) => units.includes(name)),
@@ -30,12 +30,12 @@ export function stillRegistered({ shares, units, extraVips }: Retired, cib: Cib)
   };
 }
 
-export function isAnyRegistered(retired: Retired, cib: Cib): boolean {
-  return Object.values(stillRegistered(retired, cib)).flat().length > 0;
+export function isAnyRegistered(retired: RetiredItems, cib: Cib): boolean {
+  return Object.values(retiredButRegistered(retired, cib)).flat().length > 0;
 }
 
 /** By node: the retired shares of which it still has its old local content. A path that is shared again does not count. */
-export function outdatedPaths(cib: Cib): Record<string, string[]> {
+export function staleSharesByNode(cib: Cib): Record<string, string[]> {
   const listed = readPropertySet(cib, retiredSharesId) ?? {};
   const entries = clusterNodes(cib).map(
     (node) => [node, wordsOf(listed[node]).filter((path) => !isBelow(path, registeredShares(cib)))] as const,
@@ -43,7 +43,7 @@ export function outdatedPaths(cib: Cib): Record<string, string[]> {
   return Object.fromEntries(entries.filter(([, paths]) => paths.length > 0));
 }
 
-export function retireCommand({ shares = [], units = [], extraVips = [] }: Partial<Retired>): string {
+export function retireCommand({ shares = [], units = [], extraVips = [] }: Partial<RetiredItems>): string {
   const words = (flag: string, values: readonly string[]) => values.map((value) => ` ${flag} ${value}`).join('');
   return `xcatha-setup retire${words('--share', shares)}${words('--unit', units)}${words('--extra-vip', extraVips)}`;
 }

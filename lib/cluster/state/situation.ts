@@ -7,12 +7,12 @@ import { isAddressId, unitPrefix } from '../configuration/followers';
 import { groupId } from '../configuration/model';
 import { network, shareddata, vip } from '../configuration/resources';
 import { registeredParameters } from './group';
-import { allOperations, latest, pendingCode, showsStopped } from './history';
+import { allOperations, latestOperation, pendingCode, showsStopped } from './history';
 
 export type { FailedAction, FencingEvent, NodeStatus, ResourceStatus } from '../../pacemaker/crm-mon';
 
 /** The state of the cluster, as far as it concerns the management node. */
-export interface Situation extends ClusterState {
+export interface ClusterStatus extends ClusterState {
   /** The resources of the group, the network resource and further addresses; none when they are not registered. */
   readonly resources: readonly ResourceStatus[];
   /** Every resource of the cluster, with one entry for each instance of a clone. */
@@ -28,18 +28,18 @@ export interface Situation extends ClusterState {
 }
 
 /** A failed action, in one line. */
-export function failedText({ resource, task, node, reason, meaning }: FailedAction): string {
+export function failedActionText({ resource, task, node, reason, meaning }: FailedAction): string {
   return `${task} of ${resource} on ${node}: ${reason || meaning}`;
 }
 
 /** Returns the state of the cluster, including stopped resources. @throws Failure `cluster-down`, `unreadable-xml`. */
-export async function clusterSituation(access: ClusterAccess = {}): Promise<Situation> {
+export async function readClusterStatus(access: ClusterAccess = {}): Promise<ClusterStatus> {
   const state = await clusterState(['--inactive', '--fence-history=2'], access);
   const areAllPresent = state.nodes.every(({ isMember }) => isMember);
   const isAnyPending = state.resources.some(({ pending }) => pending);
-  if (areAllPresent && !isAnyPending) return situationOf(state);
+  if (areAllPresent && !isAnyPending) return toClusterStatus(state);
   const cib = await queryCib(access);
-  const situation = situationOf({ ...state, resources: correctedResources(state, cib) });
+  const situation = toClusterStatus({ ...state, resources: correctedResources(state, cib) });
   const ip = situation.absentNode && registeredParameters(cib)?.[vip.name]?.ip;
   return ip ? { ...situation, isAddressUp: await answersPing(ip) } : situation;
 }
@@ -55,7 +55,10 @@ function correctedResources(state: ClusterState, cib: Cib): ResourceStatus[] {
   const omitted = primitives(cib)
     .map(resourceStatus)
     .filter(({ id }) => !state.resources.some((one) => one.id === id))
-    .map((one) => ({ ...one, nodes: absent.filter((node) => !showsStopped(latest(historyOf(one.id, node)))) }));
+    .map((one) => ({
+      ...one,
+      nodes: absent.filter((node) => !showsStopped(latestOperation(historyOf(one.id, node)))),
+    }));
   return [...state.resources, ...omitted].map((resource) => {
     const { id, managed, nodes } = resource;
     const isLeft = !managed && nodes.length > 0 && nodes.every((node) => absent.includes(node));
@@ -66,7 +69,7 @@ function correctedResources(state: ClusterState, cib: Cib): ResourceStatus[] {
   });
 }
 
-export function situationOf(state: ClusterState): Situation {
+export function toClusterStatus(state: ClusterState): ClusterStatus {
   const resources = state.resources.filter(({ group }) => group === groupId);
   const beside = state.resources.filter(({ group }) => group !== groupId && resources.length > 0);
   // In start order: further addresses after the main one, and xcat-network after the data.
@@ -79,7 +82,7 @@ export function situationOf(state: ClusterState): Situation {
 }
 
 /** Why the cluster cannot tell whether the management node runs. Undefined if it can. */
-export function whyUnknown({ nodes, resources, absentNode, isAddressUp }: Situation): string | undefined {
+export function whyUnknown({ nodes, resources, absentNode, isAddressUp }: ClusterStatus): string | undefined {
   const lost = nodes.find(({ name, unclean }) => unclean && name === resources[0]?.nodes[0]);
   if (lost) return `it ran on ${lost.name}, which has failed and is not yet fenced`;
   if (absentNode === undefined || isAddressUp === false) return undefined;

@@ -2,7 +2,7 @@ import { Failure } from '../../ocf/failure';
 import { type Cib, filesystemResources, findResource, isTrue, metaOf, type XmlElement } from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
 import { enclosing, primitivesOf } from './dependencies';
-import type { Situation } from './situation';
+import type { ClusterStatus } from './situation';
 
 /**
  * Parses `--after` and resolves it in the CIB. A promotable clone means its promoted instance, with or without `:promoted`. A primitive
@@ -37,7 +37,7 @@ export function resolveStorage(text: string, cib: Cib, directory?: string): Stor
       `--after ${text}: ${directory} is mounted by ${mounts[0]?.[0]}, which need not be ready when ${wanted.id} is: write --after ${mounts[0]?.[0]}`,
     );
   }
-  return { id: resource.attributes.id ?? wanted.id, promoted: promotable, oldRoles: hasOldRoles(cib) };
+  return { id: resource.attributes.id ?? wanted.id, promoted: promotable, oldRoles: usesMasterRole(cib) };
 }
 
 /** Whether the element is a fencing device, or a group or clone of fencing devices. */
@@ -56,7 +56,7 @@ export function isPromotable(element: XmlElement): boolean {
 }
 
 /** Before pacemaker-3.7 the schema knows the role Promoted by its old name, Master, only. */
-export function hasOldRoles({ schema }: Cib): boolean {
+export function usesMasterRole({ schema }: Cib): boolean {
   const [, major, minor] = /^pacemaker-(\d+)\.(\d+)$/.exec(schema) ?? [];
   return major !== undefined && (Number(major) < 3 || (Number(major) === 3 && Number(minor) < 7));
 }
@@ -71,7 +71,7 @@ export function filesystemsOf(cib: Cib, directory: string): string[][] {
 }
 
 /** The nodes on which any part of a resource is active or, for a promotable clone, promoted. */
-export function nodesRunning(resource: XmlElement, { allResources }: Situation): string[] {
+export function nodesRunning(resource: XmlElement, { allResources }: ClusterStatus): string[] {
   const ids = primitivesOf(resource).map(({ attributes }) => attributes.id);
   const counts = (role: string) => !isPromotable(resource) || role === 'Promoted' || role === 'Master';
   const instances = allResources.filter(({ id, role }) => ids.includes(id) && counts(role));
@@ -86,7 +86,7 @@ export interface PeerMount {
 
 /** Finds the other node that has the directory, if the cluster mounts it on one node at a time. */
 export function mountedElsewhere(
-  { cib, situation, node: self }: { readonly cib: Cib; readonly situation: Situation; readonly node: string },
+  { cib, situation, node: self }: { readonly cib: Cib; readonly situation: ClusterStatus; readonly node: string },
   directory: string,
 ): PeerMount | undefined {
   for (const filesystem of filesystemResources(cib, directory).filter((one) => !cloneAround(one))) {

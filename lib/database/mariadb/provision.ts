@@ -14,12 +14,12 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { serverPathsOf } from '../../xcat/database-servers';
-import { addedAddresses, listensOn, withVirtualListeners } from '../listeners';
-import { databaseName, type Provision, runStatements, type WantedDatabase } from '../provision';
+import { addedAddresses, listensOn, virtualListenAddresses } from '../listeners';
+import { databaseName, runStatements, type ServerProvisioner, type WantedDatabase } from '../provision';
 import { fillTables } from '../sqlite-migration';
 import { missingPrivileges } from './grants';
 import { configuredLocations, locationsInVariables, locationsQuery } from './locations';
-import { mariadbUnit, mariadbUnits, runMariadb, text } from './server';
+import { mariadbUnit, mariadbUnits, runMariadb, sqlString } from './server';
 
 const account = 'xcatadmin';
 
@@ -31,7 +31,7 @@ const listenEverywhere = 'write [mysqld] and bind-address=0.0.0.0 into /etc/my.c
 const newDefaultData = '/var/lib/mariadb';
 
 /** Provisions MariaDB for xCAT. mysqlsetup is not used, because it puts passwords in arguments and grants access only to its own node. */
-export const mariadbProvision: Provision = {
+export const mariadbProvision: ServerProvisioner = {
   account,
   passwordVariable: 'XCATMYSQLADMIN_PW',
   missing(virtualIp) {
@@ -66,23 +66,24 @@ export const mariadbProvision: Provision = {
   // It listens on all addresses.
   addAddress: admit,
   dropAddress: (address, deadline) => dropAccounts((host) => host === address, deadline),
-  withoutAccess: async (addresses, deadline) => withoutAccess(await accounts(deadline), addresses),
+  withoutAccess: async (addresses, deadline) => addressesWithoutAccess(await accounts(deadline), addresses),
   exists: async (deadline) =>
-    (await sql(`SHOW DATABASES LIKE '${databaseName}'`, deadline)) !== '' || (await accountHosts(deadline)).length > 0,
+    (await runSql(`SHOW DATABASES LIKE '${databaseName}'`, deadline)) !== '' ||
+    (await accountHosts(deadline)).length > 0,
   fill: async (tables, wanted, deadline, stop) =>
     fillTables(tables, {
       schema: 'DATABASE()',
       settings: `SET NAMES ${await driverCharacterSet(wanted, deadline)}; SET SESSION sql_mode = 'STRICT_ALL_TABLES'`,
       name: (name) => `\`${name}\``,
-      text,
-      sql: (statements) => sql(statements, deadline, databaseName, stop),
+      text: sqlString,
+      sql: (statements) => runSql(statements, deadline, databaseName, stop),
     }),
   drop,
 
   async rightsProblem(deadline) {
     let answer: string;
     try {
-      answer = await sql('SELECT CURRENT_USER(); SHOW GRANTS', deadline);
+      answer = await runSql('SELECT CURRENT_USER(); SHOW GRANTS', deadline);
     } catch (error) {
       const advice = /access denied/i.test(messageOf(error))
         ? 'write its password into /root/.my.cnf, as password=… below [client], on both nodes'
@@ -97,13 +98,13 @@ export const mariadbProvision: Provision = {
 
   async fileLocations(deadline) {
     const isRunning = unitProcesses(mariadbUnit()).length > 0;
-    const inUse = isRunning ? locationsInVariables(await sql(locationsQuery, deadline)) : [];
+    const inUse = isRunning ? locationsInVariables(await runSql(locationsQuery, deadline)) : [];
     return [...inUse, ...(await configuredLocations(deadline))];
   },
 
   async missingListeners(virtual, deadline) {
     const now = await nextListeners(deadline);
-    return addedAddresses(now, await withVirtualListeners(now, virtual, deadline), virtual);
+    return addedAddresses(now, await virtualListenAddresses(now, virtual, deadline), virtual);
   },
 
   /**
@@ -144,7 +145,7 @@ export const mariadbProvision: Provision = {
 
   async create({ address, clients, password }, deadline) {
     await drop(deadline);
-    await sql(`CREATE DATABASE ${databaseName} DEFAULT CHARACTER SET utf8mb4`, deadline);
+    await runSql(`CREATE DATABASE ${databaseName} DEFAULT CHARACTER SET utf8mb4`, deadline);
     await grantAccess(['localhost', address, ...clients], password, deadline);
   },
 };
@@ -182,7 +183,7 @@ function listenersIn(bindAddress: string): string[] {
 /** The addresses that the server will listen on after its next start. */
 async function nextListeners(deadline: Deadline): Promise<string[]> {
   const ours = /^bind-address = (.+)/m.exec(readLocalFile(settingsFile()) ?? '')?.[1];
-  return listenersIn(ours ?? (await sql('SELECT @@bind_address', deadline)));
+  return listenersIn(ours ?? (await runSql('SELECT @@bind_address', deadline)));
 }
 
 /**
@@ -202,25 +203,25 @@ async function driverCharacterSet(wanted: WantedDatabase, deadline: Deadline): P
 }
 
 async function admit({ address, clients, password }: WantedDatabase, deadline: Deadline): Promise<void> {
-  await grantAccess(withoutAccess(await accounts(deadline), [address, ...clients]), password, deadline);
+  await grantAccess(addressesWithoutAccess(await accounts(deadline), [address, ...clients]), password, deadline);
 }
 
 /** Creates an account for each host. An exact host takes precedence over any wildcard account. */
 async function grantAccess(hosts: readonly string[], password: string, deadline: Deadline): Promise<void> {
   for (const host of new Set(hosts)) {
-    await sql(`CREATE USER IF NOT EXISTS '${account}'@'${host}' IDENTIFIED BY ${text(password)}`, deadline);
-    await sql(`GRANT ALL ON ${databaseName}.* TO '${account}'@'${host}'`, deadline);
+    await runSql(`CREATE USER IF NOT EXISTS '${account}'@'${host}' IDENTIFIED BY ${sqlString(password)}`, deadline);
+    await runSql(`GRANT ALL ON ${databaseName}.* TO '${account}'@'${host}'`, deadline);
   }
 }
 
 async function drop(deadline: Deadline): Promise<void> {
-  await sql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
+  await runSql(`DROP DATABASE IF EXISTS ${databaseName}`, deadline);
   await dropAccounts(() => true, deadline);
 }
 
 async function dropAccounts(whom: (host: string) => boolean, deadline: Deadline): Promise<void> {
   for (const host of (await accountHosts(deadline)).filter(whom)) {
-    await sql(`DROP USER '${account}'@'${host}'`, deadline);
+    await runSql(`DROP USER '${account}'@'${host}'`, deadline);
   }
 }
 
@@ -233,7 +234,7 @@ async function accounts(deadline: Deadline): Promise<Account[]> {
   const rights = ['select', 'insert', 'update', 'delete', 'create', 'alter'].map((right) => `${right}_priv = 'Y'`);
   const grant = `SELECT 1 FROM mysql.db d WHERE d.user = u.user AND d.host = u.host AND '${databaseName}' LIKE d.db AND ${rights.join(' AND ')}`;
   const everywhere = `SELECT 1 FROM mysql.user e WHERE e.user = u.user AND e.host = u.host AND ${rights.join(' AND ')}`;
-  const found = await sql(
+  const found = await runSql(
     `SELECT u.host, EXISTS (${grant}) OR EXISTS (${everywhere}) FROM mysql.user u WHERE u.user = '${account}'`,
     deadline,
   );
@@ -254,7 +255,7 @@ export interface Account {
  * whatever privileges the others have (its documentation, "CREATE USER", "Host Name Component"). mysqlsetup leaves an account for `%`,
  * which anybody can log in to but which has no privileges.
  */
-export function withoutAccess(accounts: readonly Account[], addresses: readonly string[]): string[] {
+export function addressesWithoutAccess(accounts: readonly Account[], addresses: readonly string[]): string[] {
   const exactFirst = [...accounts].sort((one, other) => exactness(other) - exactness(one));
   return addresses.filter((address) => !exactFirst.find(({ host }) => fits(host, address))?.mayUse);
 }
@@ -276,7 +277,7 @@ function fits(host: string, address: string): boolean {
 }
 
 /** Runs statements as root, who is authenticated through the socket. */
-export function sql(statements: string, deadline: Deadline, database?: string, stop?: AbortSignal): Promise<string> {
+export function runSql(statements: string, deadline: Deadline, database?: string, stop?: AbortSignal): Promise<string> {
   const words = ['--batch', '--skip-column-names', '--protocol=socket', ...(database ? [database] : [])];
   return runStatements('MariaDB', (options) => runMariadb(words, options), statements, deadline, stop);
 }

@@ -9,7 +9,7 @@ import { ReturnCode } from '../../ocf/return-codes';
 import { databaseServers, serverPathsOf, sharedConfigurationOf } from '../../xcat/database-servers';
 import { type UnitNames, unitNames } from '../../xcat/distribution';
 import type { DatabaseContext } from '../database';
-import { isOlder, type ServerKind } from '../server-kind';
+import { isOlderVersion, type ServerKind } from '../server-kind';
 
 const namesOfUnit: UnitNames = {
   debian: ['mariadb', 'mysql'],
@@ -65,7 +65,7 @@ export const mariadb: ServerKind = {
     }
     const ofData = await versionOfData(data, context);
     const installed = await installedVersion(context);
-    if (!ofData || !installed || !isOlder(installed, ofData)) return;
+    if (!ofData || !installed || !isOlderVersion(installed, ofData)) return;
     const versions = `${data} is of MariaDB ${ofData}, this node has ${installed}`;
     throw new Failure('db-version', `${versions}; install the same version on both nodes`);
   },
@@ -104,11 +104,11 @@ export const mariadb: ServerKind = {
       WHERE id <> CONNECTION_ID() AND command IN ('Sleep', 'Query', 'Execute')),
     waits AS (SELECT w.id AS waiter, h.id AS holder FROM sessions w, sessions h WHERE w.is_queued AND NOT h.is_queued
       OR (w.trx_id, h.trx_id) IN (SELECT requesting_trx_id, blocking_trx_id FROM information_schema.innodb_lock_waits)),
-    chain AS (SELECT holder FROM waits JOIN sessions ON id = waiter WHERE user = ${text(user)}
+    chain AS (SELECT holder FROM waits JOIN sessions ON id = waiter WHERE user = ${sqlString(user)}
       UNION SELECT waits.holder FROM waits JOIN chain ON waiter = chain.holder)
     SELECT CONCAT(id, IF(command = 'Sleep', ' idle', ' busy'), ' session of ', user) FROM sessions JOIN chain ON id = holder
     WHERE id NOT IN (SELECT waiter FROM waits)
-    ORDER BY user = ${text(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${text(database)}, trx_id IS NULL, time DESC`;
+    ORDER BY user = ${sqlString(user)} AND command = 'Sleep' AND trx_id IS NULL, NOT db <=> ${sqlString(database)}, trx_id IS NULL, time DESC`;
   },
 };
 
@@ -135,7 +135,7 @@ export async function pendingUpgrade(
 ): Promise<Readonly<Record<'server' | 'data' | 'command', string>> | undefined> {
   const ofData = await versionOfData(data, context);
   const installed = await installedVersion(context);
-  if (!ofData || !installed || !isOlder(ofData, installed)) return undefined;
+  if (!ofData || !installed || !isOlderVersion(ofData, installed)) return undefined;
   const command = isInstalled('mariadb-upgrade') ? 'mariadb-upgrade' : 'mysql_upgrade';
   return { server: installed, data: ofData, command };
 }
@@ -162,7 +162,7 @@ async function installedVersion({ deadline }: DatabaseContext): Promise<string |
 }
 
 /** Quotes a text for SQL. */
-export function text(value: string): string {
+export function sqlString(value: string): string {
   return `'${value.replace(/[\\']/g, '\\$&')}'`;
 }
 

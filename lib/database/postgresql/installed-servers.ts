@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn } from '../../host/files/local-file';
+import { listDir } from '../../host/files/local-file';
 import { trimSlash } from '../../host/files/paths';
 import { isInstalled, run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -17,7 +17,7 @@ const distributionUnit = 'postgresql';
 
 /** The installed PGDG versions that have this program, the newest first. */
 export function pgdgVersions(program = 'postgres'): string[] {
-  return namesIn('/usr')
+  return listDir('/usr')
     .flatMap((name) => /^pgsql-(\d[\d.]*)$/.exec(name)?.[1] ?? [])
     .filter((version) => existsSync(pgdgProgram(version, program)))
     .sort((one, other) => Number(other) - Number(one));
@@ -45,7 +45,7 @@ export function psqlProgram(): string {
 }
 
 /** Returns a unit's server. The unit may override the default data directory with PGDATA. */
-export async function serverOf(unit: string, deadline: Deadline): Promise<Server> {
+export async function serverOfUnit(unit: string, deadline: Deadline): Promise<Server> {
   const words = ['show', '--property=Environment', `${unit}.service`];
   const { stdout } = await run('systemctl', words, { deadline, timeoutMs: 5000 });
   const { data, shared } = serverPathsOf('postgresql');
@@ -72,16 +72,16 @@ interface Initialized extends Server {
 export async function chooseServer(port: number, deadline: Deadline, directory = ''): Promise<Server> {
   const installed = serverUnits();
   const [newest = distributionUnit] = installed;
-  if (newest === distributionUnit) return serverOf(newest, deadline);
+  if (newest === distributionUnit) return serverOfUnit(newest, deadline);
   const units = new Set([...installed, distributionUnit, ...(await unitsWithData(directory, deadline))]);
   const found: Initialized[] = [];
-  for (const unit of units) found.push(...(await initialized(await serverOf(unit, deadline), directory, deadline)));
+  for (const unit of units) found.push(...(await initialized(await serverOfUnit(unit, deadline), directory, deadline)));
   const atPort = found.filter((server) => server.port === port);
   // The port may also be set in an included file, or by the unit.
   const candidates = (atPort.length > 0 ? atPort : found).sort((one, other) => other.written - one.written);
   const running = directory === '' ? candidates.find(({ unit }) => unitProcesses(unit).length > 0) : undefined;
   const chosen = running ?? lastUsed(candidates);
-  return chosen ? { unit: chosen.unit, data: chosen.data } : serverOf(newest, deadline);
+  return chosen ? { unit: chosen.unit, data: chosen.data } : serverOfUnit(newest, deadline);
 }
 
 /**

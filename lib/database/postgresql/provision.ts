@@ -8,18 +8,18 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf, shortened } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { type DatabaseConnection, parseCfgloc, parseConnection, readCfgloc } from '../../xcat/cfgloc';
-import { addedAddresses, listensOn, type VirtualAddresses, withVirtualListeners } from '../listeners';
+import { addedAddresses, listensOn, type VirtualAddresses, virtualListenAddresses } from '../listeners';
 import {
   databaseName,
   type OriginalServerState,
-  type Provision,
   runStatements,
+  type ServerProvisioner,
   type WantedDatabase,
 } from '../provision';
 import type { Server } from '../server-kind';
 import { fillTables } from '../sqlite-migration';
 import { pgdgProgram, pgdgVersionOf, pgdgVersions, psqlProgram } from './installed-servers';
-import { hasClusters, postgresql, text } from './server';
+import { hasClusters, postgresql, sqlString } from './server';
 
 const account = 'xcatadm';
 /** Marks our lines in pg_hba.conf: those of the set-up, and those that stay after its removal. */
@@ -30,7 +30,7 @@ const localMark = ' # made by xcatha-setup remove';
  * Provisions PostgreSQL for xCAT. pgsqlsetup is not used: on Debian it supports no release after 9, and from 15 on it creates a database
  * that xCAT cannot use.
  */
-export const postgresqlProvision: Provision = {
+export const postgresqlProvision: ServerProvisioner = {
   account,
   passwordVariable: 'XCATPGPW',
   plan: ({ address, clients }) => [
@@ -53,7 +53,7 @@ export const postgresqlProvision: Provision = {
       schema: 'CURRENT_SCHEMA()',
       settings: 'SET standard_conforming_strings = on',
       name: (name) => `"${name}"`,
-      text,
+      text: sqlString,
       sql: (statements) => sql(statements, deadline, databaseName, stop),
     }),
   drop,
@@ -167,7 +167,7 @@ export const postgresqlProvision: Provision = {
   /** Creates the account and its database. The account must be the owner, because from PostgreSQL 15 on no other may create tables. */
   async create({ password }, deadline) {
     await drop(deadline);
-    await sql(`CREATE ROLE ${account} LOGIN PASSWORD ${text(password)}`, deadline);
+    await sql(`CREATE ROLE ${account} LOGIN PASSWORD ${sqlString(password)}`, deadline);
     await sql(`CREATE DATABASE ${databaseName} OWNER ${account}`, deadline);
   },
 };
@@ -206,10 +206,10 @@ async function wantedListeners(virtual: VirtualAddresses, deadline: Deadline): P
   const hidden = now.join() === `localhost,${virtual[0]?.ip}` ? await listenersInFile(deadline) : [];
   const lost = hidden.includes('*')
     ? []
-    : addedAddresses(now, await withVirtualListeners(hidden, virtual, deadline), virtual);
+    : addedAddresses(now, await virtualListenAddresses(hidden, virtual, deadline), virtual);
   // After a removal, xCAT connects to localhost.
   const local = listensOn(now, '127.0.0.1') ? [] : ['localhost'];
-  return withVirtualListeners([...local, ...now, ...lost], virtual, deadline);
+  return virtualListenAddresses([...local, ...now, ...lost], virtual, deadline);
 }
 
 /** The addresses that the server will listen on after its next start. */
@@ -228,7 +228,7 @@ async function listenersInFile(deadline: Deadline): Promise<string[]> {
 async function editListeners(edit: (now: string[]) => string[], deadline: Deadline): Promise<void> {
   const now = await nextListeners(deadline);
   const wanted = [...new Set(edit(now))].join(',');
-  if (wanted !== now.join(',')) await sql(`ALTER SYSTEM SET listen_addresses = ${text(wanted)}`, deadline);
+  if (wanted !== now.join(',')) await sql(`ALTER SYSTEM SET listen_addresses = ${sqlString(wanted)}`, deadline);
 }
 
 async function grantAccess(addresses: readonly string[], ours: string, deadline: Deadline): Promise<void> {

@@ -1,21 +1,21 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn } from '../../host/files/local-file';
+import { listDir } from '../../host/files/local-file';
 import { withSecretFile } from '../../host/files/secret-file';
 import { errorLine } from '../../host/programs/error-line';
-import { identify } from '../../host/programs/processes';
+import { identityOf } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { runningUnits } from '../../host/programs/unit-processes';
-import { sharedStorage, storageLimitMs } from '../../host/storage/storage';
+import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { cfglocFile, parseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
-import { sharedMistake } from '../config-mistakes';
+import { sharedConfigError } from '../config-mistakes';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
-import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOf, serverUnits } from './installed-servers';
+import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOfUnit, serverUnits } from './installed-servers';
 
 const template = 'postgresql';
 const debianPrograms = '/usr/lib/postgresql';
@@ -43,7 +43,7 @@ export const postgresql: ServerKind = {
   // A session that waits during its login is not yet in pg_stat_activity. Only a superuser sees the state of other accounts' sessions.
   lockQuery: ({ user }) => `WITH RECURSIVE chain(pid) AS (
       SELECT unnest(pg_blocking_pids(pid)) FROM pg_locks
-        WHERE NOT granted AND pid NOT IN (SELECT pid FROM pg_stat_activity WHERE usename <> ${text(user)})
+        WHERE NOT granted AND pid NOT IN (SELECT pid FROM pg_stat_activity WHERE usename <> ${sqlString(user)})
       UNION SELECT unnest(pg_blocking_pids(pid)) FROM chain)
     SELECT concat_ws(' ', pid, replace(substring(state FROM '^idle|^active'), 'active', 'busy'), 'session of', COALESCE(usename, 'PostgreSQL'))
     FROM chain JOIN pg_stat_activity USING (pid) WHERE pg_blocking_pids(pid) = '{}' ORDER BY xact_start LIMIT 1`,
@@ -135,7 +135,7 @@ export const postgresql: ServerKind = {
   async removeStaleFiles({ data }, { deadline, log }) {
     const path = join(data, 'postmaster.pid');
     const pid = Number((await sharedStorage(data, deadline).read(path))?.split('\n')[0]);
-    if (!(pid > 0) || identify(pid) === undefined) return;
+    if (!(pid > 0) || identityOf(pid) === undefined) return;
     log.info(`${path} names process ${pid}, which is not PostgreSQL's (a crash left it): removing it`);
     await sharedStorage(data, deadline).remove(path);
   },
@@ -177,7 +177,7 @@ export function hasClusters(): boolean {
 
 function find(port: number, deadline: Deadline, unit?: string): Promise<Server> {
   if (hasClusters()) return findCluster(port, deadline, unit);
-  return unit === undefined ? chooseServer(port, deadline) : serverOf(unit, deadline);
+  return unit === undefined ? chooseServer(port, deadline) : serverOfUnit(unit, deadline);
 }
 
 /** Finds the Debian cluster that has the port of xCAT's connection, or the unit that was named. */
@@ -185,7 +185,7 @@ async function findCluster(port: number, deadline: Deadline, unit?: string): Pro
   const program = '/usr/bin/pg_lsclusters';
   if (!existsSync(program))
     throw new Failure('db-no-server', 'PostgreSQL is not installed on this node', ReturnCode.installed);
-  const answer = await sharedStorage('/etc/postgresql', deadline, storageLimitMs * 2).run([program, '--no-header']);
+  const answer = await sharedStorage('/etc/postgresql', deadline, storageTimeoutMs * 2).run([program, '--no-header']);
   const clusters = answer.stdout.split('\n').map((line) => line.trim().split(/\s+/));
   const found = clusters.find(([version, name, itsPort]) =>
     unit === undefined ? itsPort === String(port) : unit === `${template}@${version}-${name}`,
@@ -194,7 +194,7 @@ async function findCluster(port: number, deadline: Deadline, unit?: string): Pro
   // Found by its slash, because the owner column before it is empty if that UID has no account on this node.
   const data = found?.find((word) => word.startsWith('/')) ?? '';
   if (found) return { unit: `${template}@${version}-${name}`, data };
-  const mistake = await sharedMistake('postgresql', answer.stderr, deadline);
+  const mistake = await sharedConfigError('postgresql', answer.stderr, deadline);
   if (mistake) throw new Failure('db-config', `${mistake}; PostgreSQL is down`);
   const wanted = unit === undefined ? `with port ${port}, which /etc/xcat/cfgloc names` : `with the unit ${unit}`;
   const error = errorLine(answer.stderr);
@@ -229,11 +229,11 @@ function programOf(unit: string): { program: string; version?: string | undefine
 
 /** Debian's psql is a Perl script that runs the newest version. It takes five times as long, and fails on a mistake in postgresql.conf. */
 function queryProgram(): string {
-  const versions = namesIn(debianPrograms).sort((one, other) => Number(other) - Number(one));
+  const versions = listDir(debianPrograms).sort((one, other) => Number(other) - Number(one));
   return versions.map((version) => `${debianPrograms}/${version}/bin/psql`).find(existsSync) ?? psqlProgram();
 }
 
 /** Quotes a text for SQL. */
-export function text(value: string): string {
+export function sqlString(value: string): string {
   return `'${value.replaceAll("'", "''")}'`;
 }

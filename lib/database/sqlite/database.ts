@@ -18,8 +18,8 @@ const program = '/usr/bin/sqlite3';
 /** xCAT's default: no server, one file for each table in /etc/xcat. */
 export const sqlite: Database = {
   async start(context) {
-    const { awaitDatabaseFiles } = await import('../../host/storage/delegations.js');
-    await awaitDatabaseFiles(configurationDirectory, context.deadline);
+    const { recallDatabaseDelegations } = await import('../../host/storage/delegations.js');
+    await recallDatabaseDelegations(configurationDirectory, context.deadline);
     await requireTables(context);
     const patience = context.deadline.reserving(3 * context.statementTimeoutMs);
     const check = () => checkIntegrity(context, 'mayRecover');

@@ -3,7 +3,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { commandLine, openFiles, programName } from '../../host/programs/processes';
 import { attempt, commandMark, type Problem } from '../../ocf/failure';
-import { namesOfPath } from '../../xcat/attached';
+import { pathAliases } from '../../xcat/attached';
 import { configurationDirectory } from '../../xcat/layout';
 
 /** Names a process other than xcatd that has locked one of xCAT's tables. Reads only /proc. */
@@ -11,7 +11,7 @@ export function lockHolder(): Problem | undefined {
   const pids = (readLocalFile('/proc/locks') ?? '').match(/(?<=^\d+: POSIX +\w+ +\w+ +)\d+/gm) ?? [];
   for (const pid of new Set(pids.map(Number))) {
     const isLocked = (fd: string) => attempt(() => readLocalFile(`/proc/${pid}/fdinfo/${fd}`))?.includes('lock:');
-    const isTable = (path: string) => path.endsWith('.sqlite') && isBelow(path, namesOfPath(configurationDirectory));
+    const isTable = (path: string) => path.endsWith('.sqlite') && isBelow(path, pathAliases(configurationDirectory));
     const table = openFiles(pid).find(({ fd, target }) => isTable(target) && isLocked(fd));
     if (!table || commandLine(pid).startsWith('xcatd')) continue;
     // Later, or on the other host, the PID may be another process's.

@@ -1,13 +1,13 @@
 import type { Deadline } from '../../ocf/deadline';
-import { isIndependent, type ServiceName, serviceNames } from '../../services/catalogue';
+import { needsOwnPackage, type ServiceName, serviceNames } from '../../services/catalogue';
 import { isConsoleServer } from '../../services/consoles';
-import { installedOn } from '../../services/required/reports';
+import { servicesInstalledOn } from '../../services/required/reports';
 import { installedServices } from '../../services/required/required-services';
-import { roleServices } from '../../services/required/role-services';
+import { managedServices } from '../../services/required/role-services';
 import type { FailoverState } from '../failover-state';
 
 /** A service that a drill has sent no request, with the reason. */
-export interface Unasked {
+export interface UntestedService {
   readonly service: string;
   readonly detail: string;
 }
@@ -22,19 +22,21 @@ const reasons: Partial<Record<ServiceName, string>> = {
  * Returns the services that a drill asks on the node that has just become active, and the others that could run there. To the `known` ones it
  * adds those that the start there has run or tried to run, such as one that was down when the drill began. Never throws.
  */
-export async function coverageOn(
+export async function servicesToTest(
   node: string,
   known: readonly ServiceName[],
   parameters: FailoverState['parameters'],
   directory: string,
   deadline: Deadline,
-): Promise<{ readonly services: ServiceName[]; readonly unasked: Unasked[] }> {
-  const reported = await roleServices(parameters, node, directory, deadline);
-  const recorded = await roleServices(parameters, undefined, directory, deadline);
+): Promise<{ readonly services: ServiceName[]; readonly unasked: UntestedService[] }> {
+  const reported = await managedServices(parameters, node, directory, deadline);
+  const recorded = await managedServices(parameters, undefined, directory, deadline);
   const started = [...(reported?.running ?? []), ...(recorded?.running ?? [])].map(({ name }) => name);
   const services = serviceNames.filter((name) => known.includes(name) || (!reasons[name] && started.includes(name)));
-  const installed = [...((await installedOn(node, deadline)) ?? []), ...installedServices()].map(({ name }) => name);
-  const isThere = (name: ServiceName) => installed.includes(name) || !isIndependent(name);
+  const installed = [...((await servicesInstalledOn(node, deadline)) ?? []), ...installedServices()].map(
+    ({ name }) => name,
+  );
+  const isThere = (name: ServiceName) => installed.includes(name) || !needsOwnPackage(name);
   // xCAT uses one console server. An NFS server that the record lacks exports nothing of the management node.
   const isUnused = (name: ServiceName) =>
     isConsoleServer(name) ? services.some(isConsoleServer) : name === 'nfs' && recorded !== undefined;

@@ -1,9 +1,9 @@
 import { unitPrefix } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
-import { clusterSituation, isStarted, type Situation } from '../../cluster/state/situation';
+import { type ClusterStatus, isStarted, readClusterStatus } from '../../cluster/state/situation';
 import { errorOf, type Finding, listText, type Message, mergeFindings, messageFor } from '../../findings/finding';
 import { queryCluster } from '../../inspection/facts/cluster';
-import { forecastMove } from '../../inspection/facts/forecast';
+import { simulateMove } from '../../inspection/facts/forecast';
 import { siteSettings } from '../../inspection/facts/own-xcat';
 import { takeoverObstacles } from '../../inspection/rules/takeover-obstacles';
 import { Deadline, waitUntil } from '../../ocf/deadline';
@@ -12,15 +12,15 @@ import { clearFailedDrill, noteFailedDrill } from '../../readiness/failed-drill'
 import { runStage } from '../../runner/runner';
 import type { ServiceName } from '../../services/catalogue';
 import { type SiteTable, unknownSite } from '../../xcat/client';
-import { clearConstraint, clearMove, type OwnConstraint, requestMove, requireOnlyMove } from '../constraint';
-import { requireCleanMove } from '../incidents';
+import { clearConstraint, clearMove, type OwnConstraint, requestMove, requireNoConcurrentMove } from '../constraint';
+import { requireNoFailedStop } from '../incidents';
 import type { FailoverIo } from '../plan';
 import { waitForRequests } from '../requests';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
-import { coverageOn, type Unasked } from './coverage';
-import { startGuard } from './guard';
+import { servicesToTest, type UntestedService } from './coverage';
+import { startCleanupUnit } from './guard';
 import type { DrillPlan } from './plan';
-import { type Proof, prove, proveServiceNodes, type ServedUrl, servedUrls } from './proofs';
+import { type ServedUrl, servedUrls, type TestResult, testService, testServiceNodes } from './proofs';
 
 const stepIds = ['move', 'prove', 'clear', 'move-back', 'prove-back'] as const;
 type StepId = (typeof stepIds)[number];
@@ -43,9 +43,9 @@ export interface DrillReport {
   readonly activeNode: string | null;
   readonly readiness: string;
   readonly steps: readonly Step[];
-  readonly services: readonly (Proof & { readonly node: string })[];
+  readonly services: readonly (TestResult & { readonly node: string })[];
   /** The services and units that were not in use, and so are not in `services`. */
-  readonly unasked: readonly (Unasked & { readonly node: string })[];
+  readonly unasked: readonly (UntestedService & { readonly node: string })[];
 }
 
 /** How long the formerly active node may take to become eligible again, for example until its DRBD copy has a promotion score. */
@@ -86,11 +86,11 @@ export class Drill {
     this.services = plan.services;
   }
 
-  /** @throws Failure as startGuard and requestMove, before anything has moved. */
+  /** @throws Failure as startCleanupUnit and requestMove, before anything has moved. */
   async run(): Promise<DrillReport> {
     const { found, home, passive, readiness } = this.plan;
     const { stop } = this.work;
-    await startGuard();
+    await startCleanupUnit();
     await this.readSite();
     this.urls = await servedUrls(this.plan.ip, this.plan.web);
     const before = await this.askServiceNodes(Deadline.in(0));
@@ -129,15 +129,15 @@ export class Drill {
     return result === 'passed';
   }
 
-  private async arrive(own: OwnConstraint, before: Situation): Promise<void> {
-    await requireOnlyMove(own);
+  private async arrive(own: OwnConstraint, before: ClusterStatus): Promise<void> {
+    await requireNoConcurrentMove(own);
     const now = await waitWithProgress(this.work);
     if (now.activeNode !== own.node) {
       const failure = await moveFailure(this.plan.found, now, own, [own.node]);
       await this.noteFailure(own.node, failure.message);
       throw failure;
     }
-    requireCleanMove(before, now);
+    requireNoFailedStop(before, now);
   }
 
   private async moveBack(): Promise<void> {
@@ -151,7 +151,7 @@ export class Drill {
     const isFit = async (): Promise<boolean> => {
       const deadline = Deadline.in(lookMs);
       const cluster = await queryCluster({ deadline });
-      const forecast = await forecastMove(cluster, { to: [home], isHeld: true }, deadline);
+      const forecast = await simulateMove(cluster, { to: [home], isHeld: true }, deadline);
       obstacles = takeoverObstacles(cluster, forecast, home).filter(({ isOverridable }) => !isOverridable);
       if (obstacles[0]) show.progress(`waiting, because ${obstacles[0].evidence}`);
       return obstacles.length === 0 || stop.aborted;
@@ -160,7 +160,7 @@ export class Drill {
     if (stop.aborted) throw new Error('interrupted');
     if (obstacles.length > 0) throw errorOf(mergeFindings(...obstacles));
     const back = moveTo(home);
-    const before = await clusterSituation();
+    const before = await readClusterStatus();
     await requestMove(back);
     await this.arrive(back, before).finally(() => clearMove(back));
   }
@@ -168,14 +168,14 @@ export class Drill {
   private async proveOn(node: string): Promise<void> {
     const { found, ip, extraIps, webPorts, units, parameters, directory } = this.plan;
     await this.readSite();
-    const { services, unasked } = await coverageOn(node, this.services, parameters, directory, Deadline.in(lookMs));
+    const { services, unasked } = await servicesToTest(node, this.services, parameters, directory, Deadline.in(lookMs));
     this.services = services;
     const target = { ip, extraIps, webPorts, site: this.site, urls: this.urls, isHere: node === found.node };
     const answers = await Promise.all([
-      ...services.map((service) => prove(service, target, this.work.stop)),
+      ...services.map((service) => testService(service, target, this.work.stop)),
       this.askServiceNodes(),
     ]);
-    const now = await clusterSituation();
+    const now = await readClusterStatus();
     // Otherwise the answers may be another node's.
     if (now.activeNode !== node) throw new Error(`the management node did not stay on ${node}`);
     const proofs = [...answers.flat(), ...units.map((id) => unitProof(id, now))];
@@ -192,9 +192,9 @@ export class Drill {
     throw new Error(`${listText(failing.map(({ service }) => service))} failed${since}`);
   }
 
-  private askServiceNodes(deadline?: Deadline): Promise<Proof[]> {
+  private askServiceNodes(deadline?: Deadline): Promise<TestResult[]> {
     const { ip, extraIps, serviceNodes } = this.plan;
-    return proveServiceNodes(serviceNodes, { ip, extraIps, site: this.site }, this.work.stop, deadline);
+    return testServiceNodes(serviceNodes, { ip, extraIps, site: this.site }, this.work.stop, deadline);
   }
 
   /** Keeps the node from counting as ready. An interrupted drill proves nothing. */
@@ -227,12 +227,12 @@ async function activeNodeAtRest(): Promise<string | null> {
 }
 
 /** There is no generic request for a site's unit, so this reports the state of its resource. */
-function unitProof(id: string, { units }: Situation): Proof {
+function unitProof(id: string, { units }: ClusterStatus): TestResult {
   const runs = units.some((unit) => unit.id === id && isStarted(unit));
   const detail = `resource ${id}: ${runs ? 'started' : 'not started'}`;
   return { service: id.slice(unitPrefix.length), result: runs ? 'passed' : 'failed', detail };
 }
 
-function stoppedUnit(id: string): Unasked {
+function stoppedUnit(id: string): UntestedService {
   return { service: id.slice(unitPrefix.length), detail: `resource ${id} was not started before the drill` };
 }

@@ -4,13 +4,13 @@ import { runOk } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
-import { classifyMoves, clearMove, hasNotedConstraint } from '../constraint';
+import { classifyMoves, clearMove, hasRecordedConstraint } from '../constraint';
 import { lockFile, withFailoverLock } from '../failover';
 
 // A drill may run unattended, and cannot clear its move constraint if it is killed. A transient unit outside the login session does that.
 
 /** Starts the guard for the drill that holds this node's failover lock. @throws Failure as runOk. */
-export async function startGuard(): Promise<void> {
+export async function startCleanupUnit(): Promise<void> {
   const properties = ['Restart=on-failure', 'RestartSec=10', 'StartLimitIntervalSec=1h', 'StartLimitBurst=30'];
   await runOk('systemd-run', [
     `--unit=xcatha-drill-${process.pid}`,
@@ -26,13 +26,13 @@ export async function startGuard(): Promise<void> {
 /**
  * Waits until the drill has ended, then clears any constraint that it left. @throws Failure `locked`, `cluster-down`, `constraint-stays`.
  */
-export async function guardDrill(log: (line: string) => void): Promise<void> {
+export async function cleanUpAfterDrill(log: (line: string) => void): Promise<void> {
   // The command that sets the constraint outlives a drill that is killed.
   const hasEnded = (): boolean =>
     lockHolder(lockFile) === undefined &&
     findProcesses((words) => words.startsWith('crm_resource --move')).length === 0;
   await waitUntil(hasEnded, Deadline.in(Number.POSITIVE_INFINITY), 1000);
-  if (!hasNotedConstraint()) return;
+  if (!hasRecordedConstraint()) return;
   await withFailoverLock(async () => {
     for (const constraint of classifyMoves(await queryCib()).leftovers) {
       await clearMove(constraint);

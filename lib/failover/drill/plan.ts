@@ -4,21 +4,21 @@ import { failureOf, headed, listText, mergeFindings } from '../../findings/findi
 import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
 import { waitingFor } from '../../host/waiting';
-import { forecastMove } from '../../inspection/facts/forecast';
+import { simulateMove } from '../../inspection/facts/forecast';
 import { configuredSettings, type Settings } from '../../inspection/facts/settings';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { freshReadiness, readReadiness } from '../../readiness/exchange';
 import { readVerdicts } from '../../readiness/messages';
-import { readNeeds } from '../../readiness/needs';
+import { readRequirements } from '../../readiness/needs';
 import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
-import { roleServices } from '../../services/required/role-services';
+import { managedServices } from '../../services/required/role-services';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';
-import { requireRoomForTakeover } from '../free-space';
+import { requireFreeSpace } from '../free-space';
 import type { FailoverOptions } from '../plan';
-import { servedPorts, servesTime } from './proofs';
+import { answersNtp, servedPorts } from './proofs';
 
 /** A drill that has passed its preconditions. Nothing has been changed yet. */
 export type DrillPlan = Awaited<ReturnType<typeof planDrill>>;
@@ -27,7 +27,7 @@ const lookMs = 300_000;
 
 /**
  * Runs the passive node's readiness test and finds the services in use. With `dryRun`, `force` or `isTested`, the last test result is used.
- * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, destinations and requireRoomForTakeover.
+ * @throws Failure `cluster-down`, `not-running`, `standby-not-ready`; as readFailoverState, destinations and requireFreeSpace.
  */
 export async function planDrill({ force, dryRun }: FailoverOptions, isTested: boolean) {
   if (!pacemakerRuns()) throw new Failure('cluster-down', 'a drill needs Pacemaker, which does not run on this node');
@@ -51,9 +51,9 @@ export async function planDrill({ force, dryRun }: FailoverOptions, isTested: bo
     throw new Failure('standby-not-ready', [refusal, ...(verdict?.remarks ?? [])].join('; '));
   }
   const { node, cib, parameters, situation } = found;
-  if (!force) await requireRoomForTakeover(found, deadline);
+  if (!force) await requireFreeSpace(found, deadline);
   const { ip, extraVips, directory, database } = configuredSettings(cib) as Settings;
-  const { web, serviceNodes } = (await readNeeds(home, deadline)) ?? {};
+  const { web, serviceNodes } = (await readRequirements(home, deadline)) ?? {};
   const closedPorts = (await readVerdicts(deadline)).get(passive)?.closedPorts;
   return {
     ...{ found, parameters, ip, directory },
@@ -84,7 +84,7 @@ async function nodesOf(found: FailoverState, force: boolean | undefined, deadlin
   }
   const isHome = home === found.node;
   const to = isHome ? found.clusterNodes.filter((node) => node !== home) : [found.node];
-  const forecast = await forecastMove(found, { to, isHeld: true }, deadline);
+  const forecast = await simulateMove(found, { to, isHeld: true }, deadline);
   return { home, candidates: destinations(found, isHome ? 'deactivate' : 'activate', forecast, force) };
 }
 
@@ -96,7 +96,7 @@ async function servicesInUse(
   deadline: Deadline,
 ): Promise<ServiceName[]> {
   const { activeNode } = found.situation;
-  const services = await roleServices(found.parameters, activeNode, directory, deadline);
+  const services = await managedServices(found.parameters, activeNode, directory, deadline);
   if (!services) {
     throw new Failure('services-unknown', `${activeNode} does not report its services: run the drill on that node`);
   }
@@ -104,6 +104,6 @@ async function servicesInUse(
   // TFTP is never reported as running, because xcatd starts a server itself if xcatha does not.
   if (services.asked.includes('tftp') && isInstalled('in.tftpd')) names.add('tftp');
   // Most hosts run a time service only as a client.
-  if (names.has('ntp') && !(await servesTime(ip))) names.delete('ntp');
+  if (names.has('ntp') && !(await answersNtp(ip))) names.delete('ntp');
   return serviceNames.filter((name) => names.has(name));
 }

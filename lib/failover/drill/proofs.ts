@@ -3,16 +3,16 @@ import { acceptsConnections, askNameServer, askWebServer, probeSocket } from '..
 import { askServiceNode, type ServiceNode } from '../../inspection/facts/service-nodes';
 import { Deadline, pollUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import type { WebNeeds } from '../../readiness/web-server';
+import type { WebRequirements } from '../../readiness/web-server';
 import type { ServiceName } from '../../services/catalogue';
-import { askControlPorts } from '../../services/dhcp/dhcpd';
+import { probeControlPorts } from '../../services/dhcp/dhcpd';
 import type { SiteTable } from '../../xcat/client';
 import { askRemoteXcatd } from '../../xcat/remote-xcatd';
 
 // The requests with which a drill tests each service. None needs credentials, so a passive node can send them all.
 
 /** The addresses and settings with which the services are tested. */
-export interface ProofTarget {
+export interface TestTarget {
   readonly ip: string;
   /** The further virtual IPv4 addresses. */
   readonly extraIps: readonly string[];
@@ -30,19 +30,19 @@ export interface ServedUrl {
 }
 
 /** The result of a request. `skipped` means that the service cannot be tested. */
-export interface Proof {
+export interface TestResult {
   readonly service: string;
   readonly result: 'passed' | 'failed' | 'skipped';
   readonly detail: string;
 }
 
-type Answer = Omit<Proof, 'service'>;
+type Answer = Omit<TestResult, 'service'>;
 
 /** How long to retry: a service may still be loading its data after its resource has started. */
 const patienceMs = 30_000;
 const replyMs = 2000;
 
-const requests: Readonly<Record<ServiceName, (target: ProofTarget, deadline: Deadline) => Promise<Answer>>> = {
+const requests: Readonly<Record<ServiceName, (target: TestTarget, deadline: Deadline) => Promise<Answer>>> = {
   xcatd: askXcatd,
   named: async ({ ip, site: { domain = 'localhost' } }, deadline) =>
     answer(`DNS query for ${domain}`, (await askNameServer(ip, domain, deadline)) !== undefined),
@@ -52,28 +52,28 @@ const requests: Readonly<Record<ServiceName, (target: ProofTarget, deadline: Dea
   goconserver: async ({ ip }) => answer('request to port 12429', await answersAt(ip, 12_429, 'GET / HTTP/1.0\r\n\r\n')),
   http: askHttp,
   nfs: async ({ ip }) => answer('NFS NULL call', await answersAt(ip, 2049, nfsNullCall())),
-  ntp: async ({ ip }) => answer('NTP request', await servesTime(ip)),
+  ntp: async ({ ip }) => answer('NTP request', await answersNtp(ip)),
   tftp: async ({ ip }) =>
     answer('TFTP read request', await askTftpServer({ address: ip, port: 69 }, 'xcatha-drill', replyMs)),
 };
 
 /** Retries the request until the service answers, the deadline passes, or `stop` is aborted. Never throws. */
-export function prove(
+export function testService(
   service: ServiceName,
-  target: ProofTarget,
+  target: TestTarget,
   stop: AbortSignal,
   deadline: Deadline = Deadline.in(patienceMs),
-): Promise<Proof> {
+): Promise<TestResult> {
   return retried(service, (limit) => requests[service](target, limit), stop, deadline);
 }
 
 /** Like `prove`, for the xcatd of each service node, which has to reconnect to the database after a move. */
-export async function proveServiceNodes(
+export async function testServiceNodes(
   nodes: readonly ServiceNode[] | undefined,
-  { ip, extraIps, site }: Pick<ProofTarget, 'ip' | 'extraIps' | 'site'>,
+  { ip, extraIps, site }: Pick<TestTarget, 'ip' | 'extraIps' | 'site'>,
   stop: AbortSignal,
   deadline: Deadline = Deadline.in(patienceMs),
-): Promise<Proof[]> {
+): Promise<TestResult[]> {
   if (!nodes)
     return [
       { service: 'service nodes', result: 'skipped', detail: 'the active node has not reported whether there are any' },
@@ -90,7 +90,7 @@ async function retried(
   ask: (deadline: Deadline) => Promise<Answer>,
   stop: AbortSignal,
   deadline: Deadline,
-): Promise<Proof> {
+): Promise<TestResult> {
   // Each attempt has its own deadline, so that the last one is not cut short with a misleading error.
   const askOnce = () =>
     ask(Deadline.in(patienceMs)).catch((error: unknown): Answer => ({ result: 'failed', detail: messageOf(error) }));
@@ -98,7 +98,7 @@ async function retried(
   return { service, ...last };
 }
 
-export function servesTime(ip: string): Promise<boolean> {
+export function answersNtp(ip: string): Promise<boolean> {
   return askTimeServer({ address: ip, port: 123 }, replyMs);
 }
 
@@ -110,7 +110,7 @@ async function answersAt(host: string, port: number, request: string | Uint8Arra
   return (await probeSocket({ host, port }, request, replyMs)) === 'answers';
 }
 
-async function askXcatd({ ip, site }: ProofTarget, deadline: Deadline): Promise<Answer> {
+async function askXcatd({ ip, site }: TestTarget, deadline: Deadline): Promise<Answer> {
   const reply = await askRemoteXcatd(ip, site.xcatdPort, deadline);
   return 'error' in reply
     ? answer('lsxcatd -d', false, reply.error)
@@ -118,7 +118,7 @@ async function askXcatd({ ip, site }: ProofTarget, deadline: Deadline): Promise<
 }
 
 async function askHttp(
-  { ip, site: { httpPort = 80 }, urls, webPorts }: ProofTarget,
+  { ip, site: { httpPort = 80 }, urls, webPorts }: TestTarget,
   deadline: Deadline,
 ): Promise<Answer> {
   const ask = async (path: string) => ({ path, status: await askWebServer(ip, httpPort, path, deadline) });
@@ -139,7 +139,7 @@ async function askHttp(
 /** Those of the web server's other ports that accept connections now. From the active node itself, the `closed` ones would too. */
 export async function servedPorts(
   ip: string,
-  web: WebNeeds | undefined,
+  web: WebRequirements | undefined,
   closed: readonly number[] = [],
 ): Promise<number[]> {
   const asked = (web?.otherPorts ?? []).map(async ({ port }) =>
@@ -149,7 +149,7 @@ export async function servedPorts(
 }
 
 /** Those of the URLs that the web server has now. A directory that may not be listed answers with 403, and a missing one with 404. */
-export async function servedUrls(ip: string, web: WebNeeds | undefined): Promise<ServedUrl[]> {
+export async function servedUrls(ip: string, web: WebRequirements | undefined): Promise<ServedUrl[]> {
   if (!web) return [];
   const asked = web.urls.map(async (url) => {
     const path = url.path.replace(/[^!-~]+/gu, encodeURI);
@@ -160,9 +160,9 @@ export async function servedUrls(ip: string, web: WebNeeds | undefined): Promise
 }
 
 /** DHCP servers read raw packets from their interfaces, and so never see a request from their own host. */
-async function askDhcp({ ip, extraIps, isHere }: ProofTarget): Promise<Answer> {
+async function askDhcp({ ip, extraIps, isHere }: TestTarget): Promise<Answer> {
   if (isHere) {
-    const answers = await askControlPorts(replyMs);
+    const answers = await probeControlPorts(replyMs);
     const isClosed = answers.every((one) => one === undefined || one === 'refused');
     if (isClosed) return { result: 'skipped', detail: 'no control port, and DHCP cannot be queried from its own host' };
     return answer('request to its control port', answers.includes('answers'));

@@ -1,9 +1,9 @@
 import { type Finding, problem } from '../../findings/finding';
-import { guarded, remedy, undoRun } from '../../findings/remedy';
+import { guardedCommand, remedy, undoRun } from '../../findings/remedy';
 import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { bootId } from '../../host/run-state';
-import { type BlockDevice, leadsTo } from '../../host/storage/block-device';
+import { type BlockDevice, isSameDevice } from '../../host/storage/block-device';
 import { bytesText } from '../../host/storage/directory';
 import type { ConfiguredResource } from './installation';
 import { superblockOffset } from './metadata';
@@ -14,7 +14,7 @@ import { drbdId } from './resources';
 // Whether this node may be set up with --drbd.
 
 /** The state of this node that decides its part in the DRBD set-up. */
-export interface Candidate {
+export interface NodeDrbdState {
   readonly node: string;
   /** The data set that it belongs to, and the one of an interrupted run. */
   readonly ownSet: string | undefined;
@@ -29,16 +29,19 @@ export interface Candidate {
  * `first` makes the file system. `member` only needs its disk to be replicated: the cluster mounts it. `second` is for a pair whose first
  * node has not registered the group, as in earlier releases: it receives the file system, and mounts it to join.
  */
-export type DrbdPart = 'first' | 'second' | 'member';
+export type DrbdSetupMode = 'first' | 'second' | 'member';
 
-export function drbdPart(record: DrbdRecord | undefined, { node, isRegistered, hasFormatted }: Candidate): DrbdPart {
+export function drbdSetupMode(
+  record: DrbdRecord | undefined,
+  { node, isRegistered, hasFormatted }: NodeDrbdState,
+): DrbdSetupMode {
   if (isRegistered) return 'member';
   if (!record?.isReady || hasFormatted) return 'first';
   return record.first === node ? 'member' : 'second';
 }
 
 /** Why the node cannot take any part, given what the first node has recorded. */
-export function partProblem(record: DrbdRecord | undefined, candidate: Candidate): Finding | undefined {
+export function setupModeProblem(record: DrbdRecord | undefined, candidate: NodeDrbdState): Finding | undefined {
   const { node, ownSet, begunSet, isRegistered } = candidate;
   const removal = 'to change the storage, first run xcatha-setup remove on each node that is set up';
   if (!record)
@@ -54,7 +57,7 @@ export function partProblem(record: DrbdRecord | undefined, candidate: Candidate
   if (isRegistered || (first === node ? (ownSet ?? begunSet) === set : isReady)) return undefined;
   const stillHas = (name: string, value: string) =>
     `[ "$(crm_attribute --query --quiet --name ${drbdRecordId}-${name})" = ${shellWord(value)} ]`;
-  const forget = guarded(
+  const forget = guardedCommand(
     `${stillHas('set', set)} && ${stillHas('ready', `${isReady}`)} && ! crm_resource --list-raw | grep -q ^${drbdId}`,
     `cibadmin --delete --xml-text '<cluster_property_set id="${drbdRecordId}"/>'`,
     'the set-up has gone on since',
@@ -122,7 +125,7 @@ export function withReplacementHost(
 }
 
 /** A third node cannot join. */
-export function noPlaceProblem(hosts: DrbdLayout['hosts'], node: string): Finding | undefined {
+export function thirdNodeProblem(hosts: DrbdLayout['hosts'], node: string): Finding | undefined {
   if (hosts.some((host) => host.node === node)) return undefined;
   return problem(
     `DRBD replicates between ${hosts.map((host) => host.node).join(' and ')}, and both are in the cluster`,
@@ -153,7 +156,7 @@ export function signatureProblem(
       : [`${isSame} && [ -z "$(wipefs ${disk})" ]`, `${wipe} && ${zero}`];
   return problem(
     `--drbd ${given} is not blank: it has the signature of ${all.join(', ')}`,
-    remedy`give another device; if you are sure that its data is not needed, erase it with ${guarded(test, erase, 'this may be another disk')}`,
+    remedy`give another device; if you are sure that its data is not needed, erase it with ${guardedCommand(test, erase, 'this may be another disk')}`,
   );
 }
 
@@ -176,7 +179,7 @@ export function conflictProblem(
   { minor, port }: DrbdLayout,
   others: readonly ConfiguredResource[],
 ): Finding | undefined {
-  const user = others.find(({ disks }) => disks.some((path) => leadsTo(path, disk)));
+  const user = others.find(({ disks }) => disks.some((path) => isSameDevice(path, disk)));
   if (user) return problem(`--drbd ${given} belongs to the DRBD resource ${user.name}`, 'give another device');
   const rival = others.find(
     ({ isElsewhere, minors, ports }) => !isElsewhere && (minors.includes(minor) || ports.includes(port)),

@@ -10,19 +10,19 @@ import {
   fenceHandlers,
 } from '../../host/storage/drbd-configuration';
 import { isClusterFileSystem } from '../../host/storage/mounts';
-import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import type { Replication } from '../../inspection/facts/replication';
-import { type Check, check, type Facts, registeredCluster, type SiteQuestions } from '../../inspection/questions';
-import { addClone, forVersion, handlerFindings } from '../../inspection/rules/fence-peer';
+import { type Check, check, type FactQueries, type Facts, registeredCluster } from '../../inspection/questions';
+import { adviceForDrbdVersion, handlerFindings, promotableCloneAdvice } from '../../inspection/rules/fence-peer';
 import { enabledOperations } from '../../inspection/rules/registration';
-import { copyFinding, replicaNodes, replicationReport, replicationText } from '../../inspection/rules/replication';
+import { replicaFinding, replicaNodes, replicationReport, replicationText } from '../../inspection/rules/replication';
 import type { Deadline } from '../../ocf/deadline';
 import { durationMs } from '../../ocf/duration';
 import { type Cib, constraints, descendants, valuesOf, type XmlElement } from '../../pacemaker/cib';
 
 /** The facts that these checks need beyond the site's. */
-export function drbdQuestions(site: SiteQuestions, deadline: Deadline) {
+export function drbdFactQueries(site: FactQueries, deadline: Deadline) {
   return {
     drbdStartsAtBoot: fact(async () => {
       const hasDrbd = (valueIfKnown(await site.cluster())?.replications ?? []).length > 0;
@@ -31,7 +31,7 @@ export function drbdQuestions(site: SiteQuestions, deadline: Deadline) {
   };
 }
 
-type Known = Facts & Answers<ReturnType<typeof drbdQuestions>>;
+type Known = Facts & Results<ReturnType<typeof drbdFactQueries>>;
 
 /** Checks of the DRBD resources under the shared directory, whether xcatha or the site configured them. */
 export const drbdChecks: readonly Check<Known>[] = [
@@ -39,8 +39,8 @@ export const drbdChecks: readonly Check<Known>[] = [
     const cluster = replicatedCluster(facts);
     const { activeNode } = cluster.situation;
     const states = cluster.replications.map((one) => ok(replicationText(replicationReport(cluster, one))));
-    const finding = mergeFindings(...states, ...replicaNodes(cluster).map((node) => copyFinding(cluster, node)));
-    const isStuck = replicaNodes(cluster).every((node) => node === activeNode || copyFinding(cluster, node));
+    const finding = mergeFindings(...states, ...replicaNodes(cluster).map((node) => replicaFinding(cluster, node)));
+    const isStuck = replicaNodes(cluster).every((node) => node === activeNode || replicaFinding(cluster, node));
     if (finding.severity !== 'problem' || activeNode === undefined || !isStuck) return finding;
     return headed('the management node cannot fail over', finding);
   }),
@@ -110,18 +110,18 @@ function fencingFindings(cluster: Cluster, replication: Replication, configurati
   const peers = valueIfKnown(state)?.peers.length ?? 0;
   // With a third node, DRBD 9's quorum does the same job.
   if (!callsFenceHandler(options) && peers > 1 && options.quorum?.some((quorum) => quorum !== 'off')) return [];
-  const section = forVersion(version, (major) => `the ${major >= 9 ? 'net' : 'disk'} section`);
+  const section = adviceForDrbdVersion(version, (major) => `the ${major >= 9 ? 'net' : 'disk'} section`);
   const policy = change(resource, `set fencing resource-and-stonith in ${section}`);
   const findings = handlerFindings(cluster, replication, configuration);
   if (policies.includes('dont-care')) {
     const evidence = `${resource} has no fencing policy, so a node with old data can take over`;
-    findings.push(problem(evidence, clone ? policy : addClone(resource)));
+    findings.push(problem(evidence, clone ? policy : promotableCloneAdvice(resource)));
   } else if (policies.includes('resource-only')) {
     findings.push(warning(`${resource} has fencing resource-only, so it writes before the peer is fenced`, policy));
   }
   const unfences = options['unfence-peer'] || options['after-resync-target']?.some((one) => one.includes('unfence'));
   if (crmHandler && !unfences) {
-    const fitting = forVersion(version, (major) => `"${fenceHandlers(major)[1]}"`);
+    const fitting = adviceForDrbdVersion(version, (major) => `"${fenceHandlers(major)[1]}"`);
     const advice = `set the handler unfence-peer ${fitting} on both nodes`;
     findings.push(warning(`${resource} has no unfence handler, so a fenced copy stays banned`, advice));
   }

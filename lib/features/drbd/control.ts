@@ -21,7 +21,7 @@ export function localDrbdState(): Promise<DrbdState | undefined> {
  * Makes the first node Primary, also after a reboot. That takes --force: until Pacemaker has the clone, the fence-peer handler cannot
  * declare the absent peer outdated. A connected Primary is still refused.
  */
-export async function promoteAlone(major: number, isNew: boolean): Promise<void> {
+export async function forcePrimary(major: number, isNew: boolean): Promise<void> {
   if (isNew || (await localDrbdState())?.disk !== 'UpToDate') await attachDisconnected(major);
   await drbdadm('primary', '--force');
 }

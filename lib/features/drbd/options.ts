@@ -1,5 +1,5 @@
 import type { FileSystemRequest } from '../../cluster/configuration/storage';
-import { hasOldRoles } from '../../cluster/state/storage';
+import { usesMasterRole } from '../../cluster/state/storage';
 import { ipProblem } from '../../host/network/ip-address';
 import type { Options } from '../../options';
 import { queryCib } from '../../pacemaker/access';
@@ -17,10 +17,10 @@ export const drbdFeature: Feature = {
     const record = cib && readDrbdRecord(cib);
     return {
       filesystem: drbdFileSystem(record?.minor ?? 0, { ...record, ...options }),
-      further: [drbdClone(cib !== undefined && hasOldRoles(cib))],
+      further: [drbdClone(cib !== undefined && usesMasterRole(cib))],
     };
   },
-  resources: ({ options }, cib) => (options.drbd === undefined ? [] : [drbdClone(hasOldRoles(cib))]),
+  resources: ({ options }, cib) => (options.drbd === undefined ? [] : [drbdClone(usesMasterRole(cib))]),
   optionsOfPair(_settings, { filesystem }, cib) {
     const record = cib && readDrbdRecord(cib);
     if (!record) return {};

@@ -8,45 +8,45 @@ import { type FileSystemRequest, readStorage } from '../../cluster/configuration
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, problem } from '../../findings/finding';
 import { remedy, undoRun } from '../../findings/remedy';
-import { namesIn, readLocalFile } from '../../host/files/local-file';
+import { listDir, readLocalFile } from '../../host/files/local-file';
 import { currentHostname } from '../../host/names/hostname';
-import { heldAddresses } from '../../host/network/addresses';
+import { nicAddresses } from '../../host/network/addresses';
 import { listeningPorts } from '../../host/network/ports';
 import { isEnabledAtBoot } from '../../host/programs/units';
-import { type BlockDevice, blockDevice, deviceUse, leadsTo, signaturesOn } from '../../host/storage/block-device';
+import { type BlockDevice, blockDevice, deviceUse, isSameDevice, signaturesOn } from '../../host/storage/block-device';
 import { drbdState, moduleVersion } from '../../host/storage/drbd';
 import { crmHandlerOf, fenceHandlers } from '../../host/storage/drbd-configuration';
 import { mountAt, readMounts } from '../../host/storage/mounts';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { crmHandlers, replicationFacts } from '../../inspection/facts/replication';
 import { drbdPackages } from '../../inspection/rules/drbd-packages';
-import { promotionObstacles, waitFinding } from '../../inspection/rules/fence-peer';
+import { peerTimeoutFinding, promotionObstacles } from '../../inspection/rules/fence-peer';
 import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
 import { findResource, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { Refusal, refuseProblems } from '../../runner/refusal';
 import type { SetupContext } from '../../runner/step';
-import { localSet } from '../../xcat/records/local-set';
+import { localSetId } from '../../xcat/records/local-set';
 import type { HandlerReview, StorageSurvey } from '../feature';
 import {
   conflictProblem,
-  type DrbdPart,
-  drbdPart,
+  type DrbdSetupMode,
+  drbdSetupMode,
   hostsProblem,
   kernelNameProblem,
   type NewHost,
-  noPlaceProblem,
-  partProblem,
+  setupModeProblem,
   signatureProblem,
   sizeProblem,
+  thirdNodeProblem,
   withReplacementHost,
 } from './admission';
 import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
 import { deviceUuidOf, readDeviceUuid } from './metadata';
 import { drbdFileSystem } from './options';
 import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
-import { type DrbdHost, type DrbdLayout, drbdResource, isFileOfSet, resourceFile } from './resource-file';
+import { type DrbdHost, type DrbdLayout, drbdResource, isWrittenForDataSet, resourceFile } from './resource-file';
 import { drbdCloneId } from './resources';
 
 // The preflight for --drbd: determines what it involves on this node, before anything is changed.
@@ -59,9 +59,9 @@ export interface DrbdContext extends SetupContext {
 }
 
 /** What the step "drbd" records in the journal. */
-export interface DrbdMemo {
+export interface DrbdUndo {
   readonly set: string;
-  readonly part: DrbdPart;
+  readonly part: DrbdSetupMode;
   readonly directory: string;
   readonly minor: number;
   readonly major: number;
@@ -84,24 +84,24 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
       refuseProblems(problem(`${stored.first} was set up with --drbd`, 'give --drbd on both nodes'));
     return undefined;
   }
-  const memo = interrupted?.memo<DrbdMemo>('drbd');
+  const memo = interrupted?.memo<DrbdUndo>('drbd');
   const hasFormatted = memo?.isFormatted;
-  const candidate = { node, ownSet: localSet(), begunSet: interrupted?.set, hasFormatted, isRegistered };
-  refuseProblems(partProblem(stored, candidate));
-  const part = drbdPart(stored, candidate);
+  const candidate = { node, ownSet: localSetId(), begunSet: interrupted?.set, hasFormatted, isRegistered };
+  refuseProblems(setupModeProblem(stored, candidate));
+  const part = drbdSetupMode(stored, candidate);
   const disk = blockDevice(given);
   if (!disk) throw new Refusal([`--drbd ${given} is not a block device on this node: see lsblk`]);
   const major = await installedMajor(stored?.fstype ?? drbdFileSystem(0, options).type, deadline);
   const resources = await configuredResources();
   const others = resources.filter(({ name }) => name !== drbdResource);
   const virtual = [options.ip, ...(options.extraVips ?? []).map((text) => text.split(/[/,]/)[0])];
-  const held = (await heldAddresses(deadline)).filter(({ ip }) => !virtual.includes(ip));
+  const held = (await nicAddresses(deadline)).filter(({ ip }) => !virtual.includes(ip));
   const isNewHost = stored !== undefined && isRegistered && candidate.ownSet === undefined;
   const record = isNewHost
     ? await recordWithThisHost(stored, options, cluster, held)
     : (stored ?? (await newRecord(options, cluster, disk, others, interrupted?.set ?? randomUUID())));
   const changesPeer = isNewHost && !isDeepStrictEqual(record.hosts, stored.hosts);
-  if (isNewHost) refuseProblems(noPlaceProblem(record.hosts, node));
+  if (isNewHost) refuseProblems(thirdNodeProblem(record.hosts, node));
   if (changesPeer && relayed?.drbdFile === undefined)
     refuseProblems(
       problem(
@@ -112,13 +112,13 @@ export async function resolveDrbd({ options, cluster, earlier, relayed, deadline
   const filesystem = drbdFileSystem(record.minor, record);
 
   const own = resources.find(({ name }) => name === drbdResource);
-  const isOurs = candidate.ownSet === record.set || isFileOfSet(readLocalFile(resourceFile), record.set);
+  const isOurs = candidate.ownSet === record.set || isWrittenForDataSet(readLocalFile(resourceFile), record.set);
   const state = await drbdState(drbdResource, deadline);
   if (!isOurs && (own || state || existsSync(resourceFile))) {
     const advice = 'remove it, or register its file system in the cluster and give --after instead of --drbd';
     refuseProblems(problem(`this node has a DRBD resource ${drbdResource} or a file ${resourceFile} already`, advice));
   }
-  const isConfigured = own?.disks.some((path) => leadsTo(path, disk)) ?? false;
+  const isConfigured = own?.disks.some((path) => isSameDevice(path, disk)) ?? false;
   const isAttached = state !== undefined && state.disk !== 'Diskless';
   const content = isAttached ? undefined : await examineDisk(given, disk, record.set, memo?.blankDisk);
   const isBlank = content?.isBlank ?? false;
@@ -182,13 +182,13 @@ export async function examineHandlers(
   if (drbd !== undefined && !isConfigured) {
     const [program] = fenceHandlers(Number.parseInt((await moduleVersion(deadline)) ?? '8', 10));
     const handler = crmHandlerOf(program);
-    return { handlers: handler ? [handler] : [], findings: [handler && waitFinding(cib, handler)] };
+    return { handlers: handler ? [handler] : [], findings: [handler && peerTimeoutFinding(cib, handler)] };
   }
   const planned = { after: after && readStorage(after).id, device };
   const replications = isRegistered ? cluster.replications : await replicationFacts(cib, deadline, planned);
   const handlers = crmHandlers(replications);
   const obstacles = promotionObstacles({ cib, node, replications }, node);
-  return { handlers, findings: obstacles.length > 0 ? obstacles : handlers.map((one) => waitFinding(cib, one)) };
+  return { handlers, findings: obstacles.length > 0 ? obstacles : handlers.map((one) => peerTimeoutFinding(cib, one)) };
 }
 
 export function nodesOf({ hosts }: DrbdLayout): string[] {
@@ -333,7 +333,7 @@ function mountPointProblem(directory: string, filesystem: FileSystemRequest, { c
     return problem(`${existing} leads to ${realpathSync(existing)}`, 'give -p without symbolic links, on both nodes');
   const mount = mountAt(readMounts(), directory);
   if (mount) return problem(`${mount.source} is mounted at ${directory}`, 'unmount it, or give another directory');
-  if (namesIn(directory).length === 0) return undefined;
+  if (listDir(directory).length === 0) return undefined;
   return problem(
     `${directory} is not empty, and the new file system would hide its contents`,
     'give an empty directory',

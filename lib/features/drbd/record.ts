@@ -54,7 +54,7 @@ export function readDrbdRecord(cib: Cib): DrbdRecord | undefined {
  * Stores the record unless the cluster already has one. Returns the stored record, which may be another node's. @throws Failure
  * `cluster-refused`.
  */
-export async function claimDrbd(record: DrbdRecord): Promise<DrbdRecord> {
+export async function createDrbdRecord(record: DrbdRecord): Promise<DrbdRecord> {
   // This is race-free: all nodes apply CIB changes in the same order, and --create fails if the id exists.
   const refusal = await createPropertySet(drbdRecordId, drbdRecordValues(record)).catch((error: unknown) => error);
   const stored = readDrbdRecord(await queryCib());

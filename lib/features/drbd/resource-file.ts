@@ -25,7 +25,7 @@ function heading(set: string): string {
 }
 
 /** Whether the set-up has written this file for the data set. */
-export function isFileOfSet(text: string | undefined, set: string): boolean {
+export function isWrittenForDataSet(text: string | undefined, set: string): boolean {
   return text?.startsWith(heading(set)) ?? false;
 }
 

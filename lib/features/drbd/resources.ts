@@ -1,14 +1,14 @@
 import { changeCib, deleteElements } from '../../cluster/change/draft';
-import { writeStopped } from '../../cluster/change/resource-settings';
-import { namesAny } from '../../cluster/change/unregister';
+import { writeTargetRole } from '../../cluster/change/resource-settings';
+import { refersTo } from '../../cluster/change/unregister';
 import {
   buildResource,
-  type Companion,
   failureMeta,
   filesystemId,
-  settingSet,
+  nvpairSet,
+  type UngroupedResource,
 } from '../../cluster/configuration/model';
-import { clusterSituation, type ResourceStatus } from '../../cluster/state/situation';
+import { type ResourceStatus, readClusterStatus } from '../../cluster/state/situation';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
@@ -25,7 +25,7 @@ export const drbdCloneId = `${drbdId}-clone`;
  * the node's promotion score. Once both disks are up to date, the promoted instance's monitor also lifts a ban left by DRBD's fence
  * handler. `oldRoles`: as in Storage.
  */
-export function drbdClone(oldRoles: boolean): Companion {
+export function drbdClone(oldRoles: boolean): UngroupedResource {
   const [promoted, unpromoted] = oldRoles ? ['Master', 'Slave'] : ['Promoted', 'Unpromoted'];
   const resource = buildResource(drbdId, 'drbd', { drbd_resource: drbdResource, unfence_if_all_uptodate: 'true' }, [
     ['demote', '0s', '90s'],
@@ -42,7 +42,7 @@ export function drbdClone(oldRoles: boolean): Companion {
   return {
     resource: { ...resource, operations, initial: ['unfence_if_all_uptodate'] },
     promotable: drbdCloneId,
-    meta: settingSet(`${drbdCloneId}-meta_attributes`, {
+    meta: nvpairSet(`${drbdCloneId}-meta_attributes`, {
       promotable: 'true',
       'clone-max': '2',
       'clone-node-max': '1',
@@ -72,15 +72,15 @@ export function drbdObjects(cib: Cib): XmlElement[] {
   if (!clone) return [];
   const ids = new Set([drbdId, drbdCloneId, filesystemId]);
   const filesystem = findResource(cib, filesystemId);
-  return [...constraints(cib).filter((one) => namesAny(one, ids)), ...(filesystem ? [filesystem] : []), clone];
+  return [...constraints(cib).filter((one) => refersTo(one, ids)), ...(filesystem ? [filesystem] : []), clone];
 }
 
 /** Stops DRBD and its file system on all nodes, then deletes them in one atomic step. @throws Failure `cluster-wait`, `cluster-refused`. */
 export async function unregisterDrbd(stopBy: Deadline): Promise<void> {
   if (drbdObjects(await queryCib()).length === 0) return;
-  await writeStopped(drbdCloneId, true);
+  await writeTargetRole(drbdCloneId, true);
   const runs = ({ id, nodes }: ResourceStatus) => nodes.length > 0 && [drbdId, filesystemId].includes(id);
-  const isStopped = async () => !(await clusterSituation()).allResources.some(runs);
+  const isStopped = async () => !(await readClusterStatus()).allResources.some(runs);
   if (!(await waitUntil(isStopped, stopBy, 1000)))
     throw new Failure('cluster-wait', `stopping ${drbdCloneId}: not in time`);
   const cib = await queryCib();

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountArguments, mountCommand } from '../../cluster/configuration/storage';
-import { dropPropertySet } from '../../cluster/property-set';
+import { deleteSetOfDataSet } from '../../cluster/property-set';
 import { findingText } from '../../findings/finding';
 import { removeFile, replaceFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
@@ -22,18 +22,18 @@ import { Refusal } from '../../runner/refusal';
 import { askActiveNode } from '../../runner/relay/active-node';
 import type { RelayRequests } from '../../runner/relay/protocol';
 import { checkPlan, performSteps, undoSteps } from '../../runner/runner';
-import { type Preliminary, type RemovalStep, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { type RemovalStep, type Step, StepPlan, type StepRun, type StoragePreparation } from '../../runner/step';
 import { leaveSharedDirectory } from '../../transfer/leaving';
-import { localSet } from '../../xcat/records/local-set';
+import { localSetId } from '../../xcat/records/local-set';
 import type { StorageSurvey } from '../feature';
-import { demote, drbdadm, localDrbdState, promoteAlone, takeDown } from './control';
+import { demote, drbdadm, forcePrimary, localDrbdState, takeDown } from './control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';
-import { type DrbdContext, type DrbdMemo, type DrbdSetup, examineDisk, isMounted, nodesOf } from './preflight';
-import { claimDrbd, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
+import { type DrbdContext, type DrbdSetup, type DrbdUndo, examineDisk, isMounted, nodesOf } from './preflight';
+import { createDrbdRecord, drbdRecordId, readDrbdRecord, updateDrbdRecord } from './record';
 import {
   type DrbdHost,
   drbdResource,
-  isFileOfSet,
+  isWrittenForDataSet,
   resourceFile,
   resourceText,
   withDisk,
@@ -53,7 +53,7 @@ const label = 'xcatha';
 
 /** The part of the context that is known before the shared directory is mounted. */
 type DiskContext = Pick<DrbdContext, 'options' | 'node' | 'directory' | 'journal' | 'hold' | 'drbd'>;
-type DrbdWork = StepRun<DrbdMemo, DiskContext>;
+type DrbdWork = StepRun<DrbdUndo, DiskContext>;
 
 function setupOf({ drbd: setup }: DiskContext): DrbdSetup {
   if (!setup) throw new Error('--drbd was not given');
@@ -61,7 +61,7 @@ function setupOf({ drbd: setup }: DiskContext): DrbdSetup {
 }
 
 /** Adds this node's disk to the DRBD resource, and mounts it if the set-up needs to work on it. */
-export const drbd: Step<DrbdMemo, DiskContext> = {
+export const drbd: Step<DrbdUndo, DiskContext> = {
   id: 'drbd',
   name: 'the DRBD disk',
   title: (context) => `DRBD replicates ${context.options.drbd} for ${context.directory}`,
@@ -103,7 +103,7 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     const { part, major, filesystem, isBlank, isRegistered, needsFormat } = setupOf(context);
     const memo = await prepareDisk(work);
     if (part === 'first') {
-      await promoteAlone(major, needsFormat);
+      await forcePrimary(major, needsFormat);
     } else {
       await announceHost(work);
       await drbdadm('adjust');
@@ -123,22 +123,22 @@ export const drbd: Step<DrbdMemo, DiskContext> = {
     if (part === 'member' || (await isManagedByCluster(set)))
       return warn('the disk stays in the DRBD resource: it may hold the current data by now');
     await unmount(minor, directory);
-    const isOurs = isFileOfSet(readLocalFile(resourceFile), set);
+    const isOurs = isWrittenForDataSet(readLocalFile(resourceFile), set);
     if (isOurs) await takeDown();
     if (blankDisk !== undefined && (await hasOwnMetadata(blankDisk, set))) await eraseMetadata(blankDisk, minor, major);
     if (isOurs && (blankDisk !== undefined || part === 'first')) removeFile(resourceFile);
-    if (part === 'first') await dropPropertySet(drbdRecordId, set);
+    if (part === 'first') await deleteSetOfDataSet(drbdRecordId, set);
   },
 };
 
 /** Writes the record, the resource file and the meta-data, if they are missing. Returns the memo. */
-async function prepareDisk({ context, memo: earlier, note }: DrbdWork): Promise<DrbdMemo> {
+async function prepareDisk({ context, memo: earlier, note }: DrbdWork): Promise<DrbdUndo> {
   const { part, record, disk, major, isBlank, isConfigured, changesPeer } = setupOf(context);
   const { set, minor } = record;
   let memo = earlier ?? { set, part, directory: context.directory, minor, major };
   await note(memo);
   if (part === 'first') {
-    const { first, set: stored } = await claimDrbd(record);
+    const { first, set: stored } = await createDrbdRecord(record);
     if (stored !== set) throw new Error(`${first} has begun a set-up at the same time: let it finish there first`);
   }
   if (drbdVersion() === undefined) await runOk('modprobe', ['drbd']);
@@ -159,7 +159,7 @@ async function prepareDisk({ context, memo: earlier, note }: DrbdWork): Promise<
  */
 function ownResourceText(context: DiskContext): string {
   const { record, disk, major, changesPeer, activeFile } = setupOf(context);
-  const fits = isFileOfSet(activeFile, record.set) && activeFile?.includes(fenceHandlers(major)[0]);
+  const fits = isWrittenForDataSet(activeFile, record.set) && activeFile?.includes(fenceHandlers(major)[0]);
   const text = readLocalFile(resourceFile) ?? (fits ? activeFile : undefined);
   if (!text) return resourceText(record.set, record, disk.path, major);
   const { survivor, peer } = survivorAndPeer(context);
@@ -182,7 +182,7 @@ async function announceHost({ context }: DrbdWork): Promise<void> {
 }
 
 /** The active node's side of `announceHost`. `node` is the one that asks. */
-export async function acceptHost(node: string, { survivor, peer }: RelayRequests['replicate']): Promise<void> {
+export async function addReplacementPeer(node: string, { survivor, peer }: RelayRequests['replicate']): Promise<void> {
   if (peer.node !== node || survivor === node || survivor !== (await thisNode()))
     throw new Error(`${node} can only make itself the DRBD peer of the active node`);
   await replaceFile(resourceFile, withPeer(readLocalFile(resourceFile) ?? '', survivor, peer));
@@ -283,7 +283,7 @@ export const releaseDrbd: Step<
   async undo({ memo: { set, filesystem, directory, major }, warn }) {
     if ((await isManagedByCluster(set)) || isMounted(filesystem, directory)) return;
     try {
-      if (major !== undefined) await promoteAlone(major, false);
+      if (major !== undefined) await forcePrimary(major, false);
       await mount(filesystem, directory);
     } catch (error) {
       warn(`${directory}: ${messageOf(error)}`);
@@ -323,8 +323,8 @@ export const removeDrbd: RemovalStep = {
     const { set, directory, journal } = context;
     await leaveSharedDirectory(context);
     if (await isManagedByCluster(set)) await unregisterDrbd(Deadline.in(stopMs));
-    await dropPropertySet(drbdRecordId, set);
-    await unmount(journal.pastMemo<DrbdMemo>('drbd')?.minor ?? 0, directory);
+    await deleteSetOfDataSet(drbdRecordId, set);
+    await unmount(journal.pastMemo<DrbdUndo>('drbd')?.minor ?? 0, directory);
     await takeDown();
     removeFile(resourceFile);
     say(diskNotice);
@@ -334,11 +334,15 @@ export const removeDrbd: RemovalStep = {
 const diskNotice = 'the DRBD disk keeps its copy of the data: erase it once you no longer need that';
 
 /** Returns the step "drbd" as a preliminary step. @throws Refusal. */
-export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageSurvey, log: Log): Promise<Preliminary> {
+export async function preliminaryDrbdStep(
+  setup: DrbdSetup,
+  survey: StorageSurvey,
+  log: Log,
+): Promise<StoragePreparation> {
   const { options, earlier } = survey;
   const { node } = survey.cluster;
   const { directory } = options;
-  const former = localSet() === undefined ? undefined : earlier;
+  const former = localSetId() === undefined ? undefined : earlier;
   // The other options cannot be compared with the data set from here, so a node that is set up keeps the ones that it has.
   const kept = { ...(former?.options ?? options), ...(options.drbd && { drbd: options.drbd }) };
   const journal = earlier?.unfinished
@@ -376,7 +380,7 @@ function conclusionOf({ node, directory }: DiskContext, { record, isRegistered }
     const other = nodesOf(record).filter((name) => name !== node);
     return `xCAT, DNS and DHCP are off until ${other} has been set up too: run xcatha-setup there`;
   }
-  if (localSet() !== undefined)
+  if (localSetId() !== undefined)
     return `only the disk was examined, because ${directory} is not mounted here: run xcatha-setup again when the management node runs`;
   return `${node} has not joined the data set yet, because ${directory} is not mounted here and the management node does not run: run xcatha-setup again when it does`;
 }

@@ -3,18 +3,18 @@ import { vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
-import { placesText } from '../../host/network/addresses';
+import { addressesText } from '../../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../../host/network/interfaces';
-import { ownAddressBeside, type VirtualAddress } from '../../host/network/virtual-address';
-import { type Answers, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { hostIpInSubnet, type VirtualAddress } from '../../host/network/virtual-address';
+import { type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import { filesWithAddress } from '../../inspection/facts/host';
 import {
   type Check,
   check,
+  type FactQueries,
   type Facts,
-  factWrappers,
   isActive,
-  type SiteQuestions,
+  queryBuilders,
   settingsOrSkip,
 } from '../../inspection/questions';
 import { isColocated } from '../../inspection/rules/registration';
@@ -22,13 +22,13 @@ import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip
 import type { Deadline } from '../../ocf/deadline';
 
 /** The facts that these checks need beyond the site's. */
-export function extraVipQuestions(site: SiteQuestions, deadline: Deadline) {
+export function extraVipFactQueries(site: FactQueries, deadline: Deadline) {
   return {
-    extraVips: factWrappers(site).ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
+    extraVips: queryBuilders(site).ofSetup(({ extraVips }) => extraVipFacts(extraVips, deadline)),
   };
 }
 
-type Known = Facts & Answers<ReturnType<typeof extraVipQuestions>>;
+type Known = Facts & Results<ReturnType<typeof extraVipFactQueries>>;
 
 export const extraVipChecks: readonly Check<Known>[] = [
   check('extra-vips', 'further virtual addresses follow the management node, and this node can carry them', (facts) => {
@@ -45,14 +45,14 @@ function addressFinding(address: VirtualAddress, facts: Known): Finding {
   const { link, bootFiles = [] } = valueOrSkip(facts.extraVips).find((one) => one.ip === ip) ?? {};
   const obstacle = interfaceFinding(address, link) ?? bootAddressFinding(ip, bootFiles);
   if (obstacle) return obstacle;
-  if ((nic === undefined || prefix === undefined) && !ownAddressBeside(address, held))
+  if ((nic === undefined || prefix === undefined) && !hostIpInSubnet(address, held))
     return problem(`this node has no address in the network of ${ip}`, 'add one, or the address cannot start here');
   if (isActive(facts)) {
-    if (places.length > 0) return ok(placesText(places));
+    if (places.length > 0) return ok(addressesText(places));
     return problem(`${ip} is on no interface of this node`, remedy`see why its resource is stopped: ${showFailures}`);
   }
   if (places.length === 0) return ok(`${ip} is on no interface`);
-  return problem(placesText(places), 'only the active node may have it: remove it here with ip address delete');
+  return problem(addressesText(places), 'only the active node may have it: remove it here with ip address delete');
 }
 
 function colocationFindings(facts: Known): Finding[] {

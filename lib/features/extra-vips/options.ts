@@ -4,7 +4,7 @@ import { remedy } from '../../findings/remedy';
 import { hostNameProblem } from '../../host/names/hostname';
 import { interfaceProblem } from '../../host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem } from '../../host/network/ip-address';
-import { addressFields, readVirtualAddress, virtualAddressForm } from '../../host/network/virtual-address';
+import { addressFields, readVirtualAddress, virtualAddressSyntax } from '../../host/network/virtual-address';
 import type { Options } from '../../options';
 import { type Feature, valueProblems } from '../feature';
 import { addressesToRegister, extraVipResources } from './resources';
@@ -48,7 +48,7 @@ export function extraVipProblems({ extraVips = [], ip: main, ping = [] }: Option
 
 function syntaxProblem(text: string): string | undefined {
   const { ip, netmask, nic, hostname, hasSurplus } = addressFields(text);
-  if (!nic || hasSurplus) return `must be ${virtualAddressForm}, such as 10.1.0.100/24,eth1`;
+  if (!nic || hasSurplus) return `must be ${virtualAddressSyntax}, such as 10.1.0.100/24,eth1`;
   const [field, problem] =
     Object.entries({
       address: ipProblem(ip),

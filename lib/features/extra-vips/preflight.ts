@@ -1,12 +1,12 @@
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, isProblem, problem } from '../../findings/finding';
-import { namesOfAddress, strayAddress } from '../../host/names/name-service';
-import type { HeldAddress } from '../../host/network/addresses';
+import { namesOfAddress, otherAddressOfName } from '../../host/names/name-service';
+import type { NicAddress } from '../../host/network/addresses';
 import { familyOf, hostPartProblem, isIPv4 } from '../../host/network/ip-address';
-import { ownAddressBeside, readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
+import { hostIpInSubnet, readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import { filesWithAddress } from '../../inspection/facts/host';
-import { maskWarning } from '../../inspection/rules/admission';
+import { netmaskWarning } from '../../inspection/rules/admission';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
 import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
@@ -24,7 +24,7 @@ export interface ExtraVipFacts {
   /** This host is joining the pair. */
   readonly isNew?: boolean;
   /** This node's addresses, without those that xcatha has started. */
-  readonly own: readonly HeldAddress[];
+  readonly own: readonly NicAddress[];
   /** The text of /etc/hosts. */
   readonly hosts: string;
   link(name: string): Promise<{ readonly nic: string; readonly state: string }>;
@@ -42,11 +42,11 @@ function withoutRepeats(addresses: readonly VirtualAddress[]): VirtualAddress[] 
 /** The preflight of the further addresses. `held` are all of this node's addresses. */
 export async function examineExtraVips(
   options: SetupOptions,
-  { held, ...facts }: Omit<ExtraVipFacts, 'own'> & { readonly held: readonly HeldAddress[] },
+  { held, ...facts }: Omit<ExtraVipFacts, 'own'> & { readonly held: readonly NicAddress[] },
 ) {
   const started = virtualAddressesHere().map(({ ip }) => ip);
   const own = held.filter(({ ip }) => !started.includes(ip));
-  const { extraVips: placed, findings } = await placeExtraVips(options.extraVips ?? [], { ...facts, own });
+  const { extraVips: placed, findings } = await resolveExtraVips(options.extraVips ?? [], { ...facts, own });
   const atBoot = placed.map(({ ip }) => bootAddressFinding(ip, filesWithAddress(ip)));
   // During a change of the main address, the cluster has one of the two addresses as a further one.
   const extraVips = placed.filter(({ ip }) => !options.former || ip !== options.ip);
@@ -62,14 +62,14 @@ export async function examineExtraVips(
  * Determines the interface and prefix on this node for each --extra-vip and for the pair's existing addresses: those in the CIB or, before
  * the group is registered, those in the other nodes' records. A registered address is checked only on a new host, or if it is given again.
  */
-export async function placeExtraVips(texts: readonly string[], surroundings: ExtraVipFacts) {
+export async function resolveExtraVips(texts: readonly string[], surroundings: ExtraVipFacts) {
   const { main, cib, records, own, link } = surroundings;
   const given = texts.map(readVirtualAddress);
   const registered = registeredExtraVips(cib);
   // The interface may have another name on this node.
   const inherited = (registeredParameters(cib) ? registered : recordedExtraVips(records)).map((one) => ({
     ...one,
-    nic: ownAddressBeside({ ip: one.ip }, own)?.nic ?? one.nic,
+    nic: hostIpInSubnet({ ip: one.ip }, own)?.nic ?? one.nic,
   }));
   const all = withoutRepeats([...inherited, ...given]).map((earlier) => {
     const now = given.find(({ ip }) => ip === earlier.ip) ?? earlier;
@@ -80,7 +80,7 @@ export async function placeExtraVips(texts: readonly string[], surroundings: Ext
   for (const { ip, ...wanted } of all) {
     const { nic, state } = wanted.nic === undefined ? { nic: '', state: 'absent' } : await link(wanted.nic);
     const address = { ...wanted, ip, nic };
-    const prefix = wanted.prefix ?? ownAddressBeside(address, own)?.prefix ?? (isIPv4(ip) ? 32 : 128);
+    const prefix = wanted.prefix ?? hostIpInSubnet(address, own)?.prefix ?? (isIPv4(ip) ? 32 : 128);
     const registeredAs = registered.find((one) => one.ip === ip)?.id;
     const placed = { ip, prefix, nic, label: undefined, hostname: wanted.hostname, registeredAs };
     extraVips.push(placed);
@@ -89,8 +89,8 @@ export async function placeExtraVips(texts: readonly string[], surroundings: Ext
     findings.push(
       interfaceFinding(address, state) ??
         networkFinding(address, own) ??
-        identityFinding(address, others, surroundings) ??
-        maskWarning(placed, own, `--extra-vip ${ip}`),
+        addressInUseFinding(address, others, surroundings) ??
+        netmaskWarning(placed, own, `--extra-vip ${ip}`),
     );
   }
   return { extraVips, findings: findings.filter((one) => one !== undefined) };
@@ -100,9 +100,9 @@ export async function placeExtraVips(texts: readonly string[], surroundings: Ext
  * Why an address does not fit the networks of its interface. `own`: this node's addresses, without those that xcatha has started. An
  * interface needs no address of its own, as is common with IPv6; then the prefix length must be given.
  */
-export function networkFinding(address: VirtualAddress, own: readonly HeldAddress[]): Finding | undefined {
+export function networkFinding(address: VirtualAddress, own: readonly NicAddress[]): Finding | undefined {
   const { ip, nic, prefix } = address;
-  const network = ownAddressBeside(address, own);
+  const network = hostIpInSubnet(address, own);
   const there = own.find((other) => other.ip === ip);
   // A secondary address is taken over, as with --vip.
   if (there && !(there.secondary && there.nic === nic && there.prefix === (prefix ?? network?.prefix)))
@@ -122,7 +122,7 @@ export function networkFinding(address: VirtualAddress, own: readonly HeldAddres
 }
 
 /** Why an address or its name belongs to a cluster node or to one of the `others`, the remaining virtual addresses. */
-export function identityFinding(
+export function addressInUseFinding(
   { ip, hostname }: VirtualAddress,
   others: readonly VirtualAddress[],
   { clusterNodes, records, hosts }: Pick<ExtraVipFacts, 'clusterNodes' | 'records' | 'hosts'>,
@@ -137,7 +137,7 @@ export function identityFinding(
   const owner =
     ['localhost', ...clusterNodes].find((name) => isSame(name, hostname)) ??
     others.find((other) => familyOf(other.ip) === familyOf(ip) && isSame(hostname, other.hostname))?.ip ??
-    strayAddress(hosts, hostname, ip);
+    otherAddressOfName(hosts, hostname, ip);
   if (owner === undefined) return undefined;
   return problem(`the name ${hostname} of ${ip} already belongs to ${owner}`, 'give --extra-vip another name, or none');
 }

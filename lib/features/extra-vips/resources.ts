@@ -1,5 +1,10 @@
 import { addressResourceId } from '../../cluster/configuration/followers';
-import { advertisedOperations, buildResource, type Companion, followerMeta } from '../../cluster/configuration/model';
+import {
+  advertisedOperations,
+  buildResource,
+  colocatedMeta,
+  type UngroupedResource,
+} from '../../cluster/configuration/model';
 import { db, network, type ResourceDefinition, vip } from '../../cluster/configuration/resources';
 import { addressResources } from '../../cluster/state/followers';
 import { readVirtualAddress, type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
@@ -38,7 +43,7 @@ export function extraVipParameters(addresses: readonly VirtualAddress[]): Record
  * A further virtual address follows the main one as xcat-network follows the data. Outside the group it starts in parallel, and can be added,
  * restarted or deleted without restarting anything else. It starts before DNS, DHCP and PostgreSQL, which bind the addresses that they find.
  */
-export function extraVipResources(addresses: readonly VirtualAddress[], engine?: string): Companion[] {
+export function extraVipResources(addresses: readonly VirtualAddress[], engine?: string): UngroupedResource[] {
   return Object.entries(extraVipParameters(addresses)).map(([id, params]) => {
     const { type, actions, preset } = extraVipDefinition(id);
     const [withVip, beforeNetwork] = [`${id}-with-vip`, `${id}-before-network`];
@@ -46,7 +51,7 @@ export function extraVipResources(addresses: readonly VirtualAddress[], engine?:
     return {
       resource: { ...buildResource(id, type, params, advertisedOperations(actions)), initial: Object.keys(preset) },
       hasOwnAgent: true,
-      meta: followerMeta(id),
+      meta: colocatedMeta(id),
       constraints: [
         { id: withVip, rsc: id, 'with-rsc': vip.name },
         { id: beforeNetwork, first: id, next: network.name, kind: 'Optional' },

@@ -1,27 +1,27 @@
-import { setStopped, startAgain } from '../../cluster/change/resource-settings';
+import { enableResources, setTargetRoleAndWait } from '../../cluster/change/resource-settings';
 import { isAddressId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
-import { provisionFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisions';
 import { errorOf, listed, type Message, problem } from '../../findings/finding';
 import { showFailures } from '../../findings/remedy';
-import { heldAddresses } from '../../host/network/addresses';
+import { nicAddresses } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
 import { readVirtualAddress } from '../../host/network/virtual-address';
-import { addressingHere, clusterAddresses, pairHere } from '../../inspection/facts/host-addresses';
+import { clusterAddresses, readAddressing, readPairNetwork } from '../../inspection/facts/host-addresses';
 import { virtualAddressesOf } from '../../inspection/facts/settings';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import {
-  mentionsPlan,
+  hostMentionLines,
+  readdressDnsAndDhcp,
   readdressProblems,
-  readdressRunning,
   runningConfigurations,
 } from '../../readdressing/service-files';
 import {
-  type AttributesMemo,
-  correctRunning,
-  planOf,
+  type CorrectionsUndo,
+  correctionPlan,
+  correctLivePair,
   type References,
   undoCorrections,
 } from '../../readdressing/tables';
@@ -31,19 +31,19 @@ import { correctDnsConfiguration } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import { labelOf, removeOwnRecords } from '../../services/dns/own-records';
 import { setSshAddresses, sshAddresses, sshDirectory, sshSocket } from '../../services/ssh';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import { readSite, readTable, type SiteTable, siteOf } from '../../xcat/client';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
-import { readServerTables, uncorrectable } from '../../xcat/references/corrections';
-import { retirementChanges, successionOf } from '../../xcat/references/retired-addresses';
+import { manualFixLines, readServerTables } from '../../xcat/references/corrections';
+import { replacementsForRetired, retirementChanges } from '../../xcat/references/retired-addresses';
 import { type TableRows, withChanges } from '../../xcat/references/rows';
-import type { Retirable, Retirement } from '../feature';
+import type { RetirableOption, Retirement } from '../feature';
 
 /** Sized for 10,000 nodes. */
 const lookMs = 600_000;
 const limitMs = 120_000;
 
-export const retirableAddresses: Retirable = {
+export const retirableAddresses: RetirableOption = {
   option: 'extraVips',
   nameOf: (text) => readVirtualAddress(text).ip,
   registered: (cib) => registeredExtraVips(cib).map(({ ip }) => ip),
@@ -51,7 +51,7 @@ export const retirableAddresses: Retirable = {
 };
 
 /** Comes first, so that nodes are sent elsewhere while the address still answers. */
-export const references: Step<AttributesMemo, Retirement> = {
+export const retireReferencesStep: Step<CorrectionsUndo, Retirement> = {
   id: 'retire-references',
   name: "xCAT's tables and boot files",
   title: (context) => `xCAT's tables and boot files do not name ${addressList(context)}`,
@@ -61,16 +61,16 @@ export const references: Step<AttributesMemo, Retirement> = {
     // xcatd may be stopped for the last copy by now.
     if (context.journal.isDone('retire-references')) return StepPlan.done('changed by an earlier run');
     const found = await referencesTo(context);
-    const plan = planOf(found.references);
+    const plan = correctionPlan(found.references);
     return { ...(plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done('none does')), warnings: found.warnings };
   },
 
   async run(work) {
-    await correctRunning(async () => (await referencesTo(work.context)).references, work);
+    await correctLivePair(async () => (await referencesTo(work.context)).references, work);
   },
 
   async undo(work) {
-    if (attachedSet()) await undoCorrections(work);
+    if (usedDataSet()) await undoCorrections(work);
     else work.warn(notActive);
   },
 };
@@ -88,12 +88,12 @@ async function referencesTo(context: Retirement): Promise<{ references: Referenc
     records: storage?.records ?? [],
     clusterAddresses: clusterAddresses(cluster.cib),
   };
-  const addressing = await addressingHere(hosts, tables, deadline);
+  const addressing = await readAddressing(hosts, tables, deadline);
   const { exchange } = succession;
   const changes = retirementChanges(tables, addressing, succession);
   const shared = settings.attachments.map(({ path }) => path);
   const files = await findBootFiles(bootFilePaths(tables, shared), exchange, deadline);
-  const left = succession.stranded.length > 0 ? uncorrectable(withChanges(tables, changes), addressing) : [];
+  const left = succession.stranded.length > 0 ? manualFixLines(withChanges(tables, changes), addressing) : [];
   return {
     references: { addressing: { ...addressing, exchange }, tables, changes, files, shared },
     warnings: [
@@ -111,10 +111,10 @@ function remainingAddresses({ settings, request }: Retirement) {
 }
 
 async function successionIn(context: Retirement, tables: TableRows) {
-  const pair = await pairHere(remainingAddresses(context), tables, Deadline.in(limitMs));
+  const pair = await readPairNetwork(remainingAddresses(context), tables, Deadline.in(limitMs));
   const floating = clusterAddresses(context.cluster.cib).filter((ip) => !pair.virtual.some((one) => one.ip === ip));
   const held = pair.held.filter(({ ip }) => ![...floating, ...context.request.extraVips].includes(ip));
-  return successionOf(context.addresses, { ...pair, held });
+  return replacementsForRetired(context.addresses, { ...pair, held });
 }
 
 function addressList({ addresses }: Retirement): string {
@@ -129,7 +129,7 @@ interface ServicesMemo {
 }
 
 /** The address is stopped first: while it is here, the units of DNS and DHCP enter it again whenever they start. */
-export const services: Step<ServicesMemo, Retirement> = {
+export const retireServicesStep: Step<ServicesMemo, Retirement> = {
   id: 'retire-services',
   name: 'the address in DNS and DHCP',
   title: (context) => `${addressList(context)} is stopped, and DNS and DHCP do not name it`,
@@ -159,7 +159,7 @@ export const services: Step<ServicesMemo, Retirement> = {
     const plan = StepPlan.todo(
       ...registered.extraVips.map(({ id }) => `stop ${id}`),
       ...edits,
-      ...running.flatMap((one) => mentionsPlan(one, exchange)),
+      ...running.flatMap((one) => hostMentionLines(one, exchange)),
       'have named listen on the remaining addresses, and send from them',
       ...addresses.flatMap(({ ip, hostname }) => (hostname ? `delete the DNS records of ${hostname} for ${ip}` : [])),
     );
@@ -175,21 +175,21 @@ export const services: Step<ServicesMemo, Retirement> = {
       .filter(([ip, own]) => isIPv4(ip) && stranded.includes(ip) && own !== site.master)
       .map(([ip, own]) => [own, ip] as const);
     await note(memo ?? { stopped, reverse });
-    await setStopped(ids, true);
+    await setTargetRoleAndWait(ids, true);
     const deadline = Deadline.in(limitMs);
-    const left = (await heldAddresses(deadline)).find(({ ip }) => addresses.some((one) => one.ip === ip));
+    const left = (await nicAddresses(deadline)).find(({ ip }) => addresses.some((one) => one.ip === ip));
     if (left) throw errorOf(problem(`${left.ip} is still on ${left.nic}`, showFailures));
     // What only xcatha's own lines name needs no restart of named.
     if (namedConfiguration(site)) await correctDnsConfiguration(site, deadline);
-    await readdressRunning(site, exchange, warn);
+    await readdressDnsAndDhcp(site, exchange, warn);
     if (!namedConfiguration(site)) return;
     for (const failure of await removeOwnRecords(site, addresses, deadline)) warn(`DNS was not updated: ${failure}`);
   },
 
   async undo({ memo: { stopped, reverse }, warn }) {
-    await startAgain(stopped);
-    if (!attachedSet()) return warn(notActive);
-    if (stopped.length > 0) await readdressRunning(await readSite(Deadline.in(limitMs)), new Map(reverse), warn);
+    await enableResources(stopped);
+    if (!usedDataSet()) return warn(notActive);
+    if (stopped.length > 0) await readdressDnsAndDhcp(await readSite(Deadline.in(limitMs)), new Map(reverse), warn);
   },
 };
 
@@ -213,7 +213,7 @@ async function recordWarnings({ addresses }: Retirement, site: SiteTable): Promi
 }
 
 /** PostgreSQL would log a warning about the missing address at each start. MariaDB listens on all addresses. */
-export const listeners: Step<never, Retirement> = {
+export const retireListenersStep: Step<never, Retirement> = {
   id: 'retire-listeners',
   name: "PostgreSQL's addresses",
   title: (context) => `PostgreSQL is not configured for ${addressList(context)}`,
@@ -222,14 +222,14 @@ export const listeners: Step<never, Retirement> = {
 
   async run({ context: { addresses }, warn }) {
     for (const { ip } of addresses) {
-      await provisionFor('postgresql')
+      await provisionerFor('postgresql')
         .dropAddress(ip, Deadline.in(limitMs))
         .catch((error: unknown) => warn(`listen_addresses may still have ${ip}: ${messageOf(error)}`));
     }
   },
 };
 
-export const ssh: Step<never, Retirement> = {
+export const retireSshStep: Step<never, Retirement> = {
   id: 'retire-ssh',
   name: 'the ssh host keys',
   title: ({ request }) => `${sshSocket} does not answer for ${request.extraVips.join(', ')}`,

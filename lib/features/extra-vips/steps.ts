@@ -2,18 +2,18 @@ import { agentCommand, runAgent } from '../../cluster/change/agent-run';
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { vip } from '../../cluster/configuration/resources';
 import { listText } from '../../findings/finding';
-import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
+import { addAddress, type NicAddress, nicAddresses } from '../../host/network/addresses';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { Deadline } from '../../ocf/deadline';
 import { savedCib } from '../../pacemaker/access';
 import { findResource } from '../../pacemaker/cib';
-import { readdressRunning } from '../../readdressing/service-files';
-import { isActiveHere, needsActivation, outdatedText } from '../../runner/membership';
+import { readdressDnsAndDhcp } from '../../readdressing/service-files';
+import { isActiveHere, needsActivation, outdatedNodesText } from '../../runner/membership';
 import { type ExtraVip, type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { replacementsAmong } from '../../services/data/peer-addresses';
+import { replacementsBySubnet } from '../../services/data/peer-addresses';
 import { vipState } from '../../vip/state';
-import { attachedSet } from '../../xcat/attached';
-import { make, type Row, readSite, readTable } from '../../xcat/client';
+import { usedDataSet } from '../../xcat/attached';
+import { type Row, readSite, readTable, runMakeCommand } from '../../xcat/client';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import { recordedExtraVips } from './preflight';
@@ -27,9 +27,9 @@ interface Memo {
   /** The resources that this step starts. */
   readonly ids: readonly string[];
   /** Their addresses; undefined in the journal of an earlier release. */
-  readonly addresses?: readonly HeldAddress[];
+  readonly addresses?: readonly NicAddress[];
   /** Those of their addresses that this node had before. */
-  readonly before: readonly HeldAddress[];
+  readonly before: readonly NicAddress[];
   /** The networks that it adds to the tables of a running pair. Undefined on the first node, which changes only a copy of its data. */
   readonly networks: readonly string[] | undefined;
 }
@@ -50,7 +50,7 @@ export const extraVips: Step<Memo> = {
     if (conflicts.length > 0) return StepPlan.impossible(...conflicts);
     if (!needsActivation(context) && !isActiveHere(context)) return StepPlan.unneeded('the cluster starts them');
     // An address that is started but not registered would stay behind in a failover.
-    const obstacle = context.registered && added.length > 0 ? outdatedText(context) : undefined;
+    const obstacle = context.registered && added.length > 0 ? outdatedNodesText(context) : undefined;
     if (obstacle) return StepPlan.impossible(`--extra-vip cannot be added yet: ${obstacle}`);
     // If this node's local xCAT does not answer, the one on the copy is asked when the step runs.
     const networks = await networksToAdd(context, Deadline.in(lookMs)).catch(() => []);
@@ -66,7 +66,7 @@ export const extraVips: Step<Memo> = {
     const added = newAddresses(context);
     const parameters = extraVipParameters(added);
     const networks = await networksToAdd(context, Deadline.in(limitMs));
-    const held = await heldAddresses(Deadline.in(lookMs));
+    const held = await nicAddresses(Deadline.in(lookMs));
     await note(
       memo ?? {
         node,
@@ -77,28 +77,28 @@ export const extraVips: Step<Memo> = {
       },
     );
     for (const id of Object.keys(parameters)) await runAgent(extraVipDefinition(id), 'start', { node, parameters });
-    for (const row of networks) await make(definitionCommand(row), Deadline.in(limitMs));
+    for (const row of networks) await runMakeCommand(definitionCommand(row), Deadline.in(limitMs));
   },
 
   async undo({ memo: { node, ids, addresses = [], before, networks }, warn }) {
     const cib = await savedCib();
     if (cib && ids.some((id) => findResource(cib, id))) return; // they belong to the cluster by now
     await stopExtraVips(node, ids);
-    const held = await heldAddresses(Deadline.in(lookMs));
+    const held = await nicAddresses(Deadline.in(lookMs));
     for (const address of before.filter(({ ip }) => !held.some((other) => other.ip === ip)))
       await addAddress(address, Deadline.in(lookMs));
-    if (networks === undefined || attachedSet() === undefined) return;
+    if (networks === undefined || usedDataSet() === undefined) return;
     const rows = await readTable('networks', Deadline.in(limitMs));
     for (const name of networks.filter((one) => rows.some(({ netname }) => netname === one)))
-      await make(['rmdef', '-t', 'network', '-o', name], Deadline.in(limitMs));
+      await runMakeCommand(['rmdef', '-t', 'network', '-o', name], Deadline.in(limitMs));
     const stopped = addresses.filter(({ ip }) => !before.some((one) => one.ip === ip));
     const own = held.map(({ ip }) => ip);
-    await readdressRunning(await readSite(Deadline.in(limitMs)), replacementsAmong(stopped, own), warn);
+    await readdressDnsAndDhcp(await readSite(Deadline.in(limitMs)), replacementsBySubnet(stopped, own), warn);
   },
 };
 
 /** Warns about new addresses that cannot be entered in xCAT's tables, because xCAT does not run on this node. */
-export function notInTablesWarning(context: SetupContext): string[] {
+export function tablesNotUpdatedWarning(context: SetupContext): string[] {
   if (context.mode === 'create' || isActiveHere(context)) return [];
   const recorded = context.registered ? [] : recordedExtraVips(context.records);
   const unentered = newAddresses(context).filter(({ ip }) => !recorded.some((one) => one.ip === ip));
@@ -124,7 +124,7 @@ function newAddresses({ extraVips: all }: SetupContext): ExtraVip[] {
 
 async function conflictOf({ ip, nic }: ExtraVip): Promise<string | undefined> {
   const deadline = Deadline.in(lookMs);
-  const isHere = (await heldAddresses(deadline)).some((held) => held.ip === ip);
+  const isHere = (await nicAddresses(deadline)).some((held) => held.ip === ip);
   const other = await otherHostAnswering(ip, nic, deadline, isHere);
   if (other === undefined) return undefined;
   const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;

@@ -1,19 +1,19 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
-import { outdatedPaths, registeredShares, retireCommand } from '../../cluster/state/retired';
+import { registeredShares, retireCommand, staleSharesByNode } from '../../cluster/state/retired';
 import { listText, type Message, problem } from '../../findings/finding';
 import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
 import { attachmentState } from '../../host/storage/attachment';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { localPath } from '../../inspection/facts/local-path';
-import { groupNode } from '../../inspection/rules/admission';
+import { nodeRunningGroup } from '../../inspection/rules/admission';
 import { sharePathProblem } from '../../inspection/rules/shareable-paths';
 import type { Journal } from '../../journal/journal';
 import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import type { SetupOptions } from '../../options';
 import { Refusal } from '../../runner/refusal';
-import type { Extras } from '../../runner/step';
+import type { SiteAdditions } from '../../runner/step';
 import { shareAttachments, standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
@@ -35,7 +35,10 @@ interface ShareFacts {
 }
 
 /** Merges --share and --unit with the pair's existing paths and units. @throws Refusal. */
-export async function resolveExtras(found: ShareFacts, deadline: Deadline): Promise<Extras & { warnings: string[] }> {
+export async function resolveExtras(
+  found: ShareFacts,
+  deadline: Deadline,
+): Promise<SiteAdditions & { warnings: string[] }> {
   const { options, cluster } = found;
   const { present, linked } = presentShares(found);
   const asked = [...new Set([...registeredShares(cluster.cib), ...(options.shares ?? [])].map(trimSlash))].filter(
@@ -51,7 +54,7 @@ export async function resolveExtras(found: ShareFacts, deadline: Deadline): Prom
   });
   const newShares = obstacle === undefined ? wanted : [];
   const overlaps = (path: string) => newShares.some((added) => isBelow(path, [added]) || isBelow(added, [path]));
-  const outdated = outdatedPaths(cluster.cib)[cluster.node]?.filter(overlaps) ?? [];
+  const outdated = staleSharesByNode(cluster.cib)[cluster.node]?.filter(overlaps) ?? [];
   const retire = { command: retireCommand({ shares: outdated }) };
   if (outdated.length > 0) problems.push(problem(`this host has old content in ${listText(outdated)}`, retire));
   // A new unit is not started on data that is still local.
@@ -93,7 +96,7 @@ function neededShares({ options, needed }: ShareFacts, shares: readonly string[]
 /** Returns why this run cannot add a shared path, if it cannot. The data must come from the first node or, later, from the active node. */
 function shareObstacle({ cluster, manifest, records }: ShareFacts): string | undefined {
   if (!manifest) return undefined;
-  const active = groupNode(cluster);
+  const active = nodeRunningGroup(cluster);
   if (active === undefined) return 'when the management node runs, run the same command on the active node';
   if (active !== cluster.node) return `run the same command on the active node, ${active}, and then here again`;
   // An older agent would ignore the parameter, and the site's services would use local data on that node.

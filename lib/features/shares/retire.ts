@@ -4,24 +4,24 @@ import { writeParameter } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
 import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
 import { registeredUnits } from '../../cluster/state/followers';
-import { outdatedPaths, registeredShares, retiredSharesId } from '../../cluster/state/retired';
+import { registeredShares, retiredSharesId, staleSharesByNode } from '../../cluster/state/retired';
 import { errorOf, type Finding, listText, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { currentExports } from '../../host/exports';
-import { freeName, isBelow, trimSlash } from '../../host/files/paths';
+import { isBelow, trimSlash, unusedPath } from '../../host/files/paths';
 import { processesUsing } from '../../host/programs/processes';
 import { runOk } from '../../host/programs/run';
-import { type Attachment, attachmentState } from '../../host/storage/attachment';
-import { visibleTree } from '../../host/storage/local-tree';
+import { attachmentState, type SharedPath } from '../../host/storage/attachment';
+import { fileTreeAt } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';
 import { mountsBelow, mountText, outermost } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
-import { usedPlaces } from '../../inspection/facts/unshared-paths';
+import { pathsInUse } from '../../inspection/facts/unshared-paths';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
 import { type Step, StepPlan, type StepRun } from '../../runner/step';
-import { detachOne } from '../../shared-data/stop';
+import { detachCustomPath } from '../../shared-data/stop';
 import { dropListing } from '../../transfer/changed-files';
 import {
   existsOnStorage,
@@ -33,24 +33,24 @@ import {
   removeEmptyParents,
 } from '../../transfer/copy';
 import {
-  formerPath,
+  backupPath,
   isUpdatedInPlace,
   replacedFilesDirectory,
+  skippedMountWarnings,
   stagedCopies,
   stagingPath,
   swapIntoPlace,
-  untouchedMountWarnings,
   updateInPlace,
 } from '../../transfer/local-copy';
 import { localSpaceProblem, sizeText, totalSize } from '../../transfer/space';
-import { listLocal } from '../../transfer/switch/covered';
+import { recordLocalListing } from '../../transfer/switch/covered';
 import { recordListing } from '../../transfer/switch/listing';
-import { otherWriters, patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';
+import { listWriters, requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
 import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { manifestFile } from '../../xcat/records/manifest';
-import type { Retirable, Retirement } from '../feature';
+import type { RetirableOption, Retirement } from '../feature';
 import { unpausedWriters } from './writers';
 
 // Each host copies a retired share to its own disk: the active one from the shared directory, the other from the copy that is kept there.
@@ -59,7 +59,7 @@ const recordMs = 30_000;
 const limitMs = 60_000;
 const removeMs = 3600_000;
 
-export const retirableShares: Retirable = { option: 'shares', nameOf: trimSlash, registered: registeredShares };
+export const retirableShares: RetirableOption = { option: 'shares', nameOf: trimSlash, registered: registeredShares };
 
 /** Where the shared copy is kept afterwards. Moving it there lets --share add the path again. */
 function retiredCopy(directory: string, path: string): string {
@@ -67,8 +67,8 @@ function retiredCopy(directory: string, path: string): string {
 }
 
 /** Each path with the place of its current data. A path whose data cannot be reached from this node is left out. */
-async function sourcesOf({ directory, paths, storage }: Retirement): Promise<Attachment[]> {
-  const found: Attachment[] = [];
+async function sourcesOf({ directory, paths, storage }: Retirement): Promise<SharedPath[]> {
+  const found: SharedPath[] = [];
   for (const path of storage ? paths : []) {
     const isListed = storage?.manifest?.paths.includes(path) && (await existsOnStorage(directory, directory + path));
     const source = isListed ? directory + path : retiredCopy(directory, path);
@@ -79,7 +79,7 @@ async function sourcesOf({ directory, paths, storage }: Retirement): Promise<Att
 
 const hasPaths = (context: Retirement) => context.paths.length > 0;
 
-export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement> = {
+export const preCopyStep: Step<{ readonly staged: readonly string[] }, Retirement> = {
   id: 'retire-copy',
   name: 'the copy on the local disk',
   title: ({ paths, node }) => `the data of ${paths.join(', ')} is copied to the disk of ${node}`,
@@ -106,7 +106,7 @@ export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement>
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
     const writers = () => unpausedWriters(work.context.paths, servicesOf(work.context));
-    await requireNoWriters(writers, patienceMs.afterCopy, work);
+    await requireNoWriters(writers, writerWaitMs.afterCopy, work);
   },
 
   async undo({ memo: { staged } }) {
@@ -118,7 +118,7 @@ export const firstCopy: Step<{ readonly staged: readonly string[] }, Retirement>
   },
 };
 
-function missingProblems({ paths, directory, storage, node }: Retirement, sources: readonly Attachment[]): Finding[] {
+function missingProblems({ paths, directory, storage, node }: Retirement, sources: readonly SharedPath[]): Finding[] {
   const missing = paths.filter((path) => !sources.some((one) => one.path === path));
   if (missing.length === 0) return [];
   const byHand = remedy`copy it from the other host yourself, then run ${{ command: `crm_attribute --delete --name ${retiredSharesId}-${node}` }}`;
@@ -134,7 +134,7 @@ function missingProblems({ paths, directory, storage, node }: Retirement, source
 async function useProblems(context: Retirement): Promise<string[]> {
   const { paths, registered } = context;
   const read = (table: string) => readTable(table, Deadline.in(limitMs));
-  const places = registered.shares.length > 0 ? await usedPlaces(read) : [];
+  const places = registered.shares.length > 0 ? await pathsInUse(read) : [];
   const needed = places.filter(({ path, kind }) => kind !== 'input' && isBelow(path, registered.shares));
   const exported = new Set(currentExports().flatMap(({ path }) => (isBelow(path, paths) ? path : [])));
   const mounts = outermost(paths.flatMap((path) => mountsBelow(readMounts(), path)));
@@ -157,7 +157,7 @@ interface LastCopyMemo {
   readonly listed?: readonly string[];
 }
 
-export const lastCopy: Step<LastCopyMemo, Retirement> = {
+export const finalCopyStep: Step<LastCopyMemo, Retirement> = {
   id: 'retire-last-copy',
   name: 'the last copy',
   title: () => 'the copy is complete',
@@ -179,9 +179,9 @@ export const lastCopy: Step<LastCopyMemo, Retirement> = {
     if (!(await waitUntil(() => processesUsing(attached).length === 0, Deadline.in(10_000))))
       throw new Error(`${listText(attached)} is still in use by ${processNamesText(processesUsing(attached))}`);
     await note({ listed: sources.flatMap(({ path, source }) => [path, source]) });
-    for (const attachment of sources) await listLocal(attachment);
+    for (const attachment of sources) await recordLocalListing(attachment);
     for (const copy of stagedCopies(sources)) {
-      await recordListing(copy.from, visibleTree(copy.from));
+      await recordListing(copy.from, fileTreeAt(copy.from));
       await finishCopy(copy, work, { mayChange: true });
       await flushStorage(copy.to);
     }
@@ -190,7 +190,7 @@ export const lastCopy: Step<LastCopyMemo, Retirement> = {
   undo: async ({ memo }) => forgetListings(memo.listed ?? []),
 };
 
-export const paths: Step<never, Retirement> = {
+export const localPathsStep: Step<never, Retirement> = {
   id: 'retire-paths',
   name: 'the local paths',
   title: ({ paths: all, node }) => `${node} has the current data in its own ${all.join(', ')}`,
@@ -201,13 +201,13 @@ export const paths: Step<never, Retirement> = {
       ...(registered.shares.includes(path) ? [`unmount ${path}`] : []),
       isUpdatedInPlace({ path, source: directory + path })
         ? `update ${path}, and save the replaced files in ${join(path, replacedFilesDirectory(path, journal.set))}`
-        : `rename the old local ${path} to ${formerPath(path)}, and put the copy in its place`,
+        : `rename the old local ${path} to ${backupPath(path)}, and put the copy in its place`,
     ]);
     const warnings = (registered.shares.length > 0 ? others : []).map(
       (name) => `${name} keeps its old content of ${listText(registered.shares)} until you run the same command there`,
     );
     const ofMounts = all.flatMap((path) =>
-      untouchedMountWarnings({ path, source: directory + path }, retiredCopy(directory, path)),
+      skippedMountWarnings({ path, source: directory + path }, retiredCopy(directory, path)),
     );
     return { ...StepPlan.todo(...plan), warnings: [...warnings, ...ofMounts] };
   },
@@ -224,22 +224,22 @@ export const paths: Step<never, Retirement> = {
 async function putInPlace(path: string, source: string | undefined, work: StepRun<never, Retirement>): Promise<void> {
   const { directory, journal } = work.context;
   const isInPlace = isUpdatedInPlace({ path, source: directory + path });
-  await requireNoWriters(() => otherWriters([path]), patienceMs.outage, work);
-  await detachOne(shareddata.name, path, Deadline.in(limitMs), work.warn);
+  await requireNoWriters(() => listWriters([path]), writerWaitMs.outage, work);
+  await detachCustomPath(shareddata.name, path, Deadline.in(limitMs), work.warn);
   if (!isInPlace) return swapIntoPlace(path, source, work);
   if (source === undefined) throw new Error(`${directory} is not mounted here: make this node active`);
   await updateInPlace({ path, source }, journal.set, work);
 }
 
-export function stayingShares({ request }: Retirement, cib: Cib): string[] {
+export function remainingShares({ request }: Retirement, cib: Cib): string[] {
   return registeredShares(cib).filter((path) => !request.shares.includes(path));
 }
 
 /** Changes the parameter, which is reloadable, and records that no host has the current data yet. */
 export async function deleteShares(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
   const { registered, others } = context;
-  await writeParameter(shareddata.name, 'shares', stayingShares(context, cib).join(','), draft.access);
-  const outdated = outdatedPaths(cib);
+  await writeParameter(shareddata.name, 'shares', remainingShares(context, cib).join(','), draft.access);
+  const outdated = staleSharesByNode(cib);
   for (const node of [context.node, ...others]) outdated[node] = [...(outdated[node] ?? []), ...registered.shares];
   await writeOutdated(outdated, draft);
 }
@@ -247,7 +247,7 @@ export async function deleteShares(context: Retirement, cib: Cib, draft: Draft):
 /** Records that a node has the current data of these paths. @throws Failure `cluster-*`. */
 async function markCurrent(node: string, paths: readonly string[]): Promise<void> {
   const cib = await queryCib();
-  const outdated = outdatedPaths(cib);
+  const outdated = staleSharesByNode(cib);
   outdated[node] = (outdated[node] ?? []).filter((path) => !paths.includes(path));
   const patch = await draftPatch(cib.text, {}, (draft) => writeOutdated(outdated, draft));
   if (patch !== '') await applyPatch(patch, {});
@@ -261,8 +261,8 @@ async function writeOutdated(outdated: Readonly<Record<string, readonly string[]
   if (values.length > 0) await createPropertySet(retiredSharesId, Object.fromEntries(values), access);
 }
 
-/** The plan of `setAsideCopies`. */
-export function setAsidePlan(context: Retirement): string[] {
+/** The plan of `archiveSharedCopies`. */
+export function archiveCopiesPlan(context: Retirement): string[] {
   const { directory } = context;
   const paths = listedPaths(context);
   return [
@@ -272,13 +272,13 @@ export function setAsidePlan(context: Retirement): string[] {
 }
 
 /** Moves the shared copies of the retired paths out of the data set, and takes the paths out of its manifest. */
-export async function setAsideCopies(context: Retirement, say: (text: string) => void): Promise<void> {
+export async function archiveSharedCopies(context: Retirement, say: (text: string) => void): Promise<void> {
   const { directory, storage } = context;
   const paths = listedPaths(context);
   for (const path of paths) {
     const [source, kept] = [directory + path, retiredCopy(directory, path)];
     if (await existsOnStorage(directory, source)) {
-      if (await existsOnStorage(directory, kept)) await moveTree(kept, freeName(`${kept}.xcatha-before`));
+      if (await existsOnStorage(directory, kept)) await moveTree(kept, unusedPath(`${kept}.xcatha-before`));
       await moveTree(source, kept);
     }
     await removeEmptyParents(path, directory);

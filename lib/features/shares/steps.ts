@@ -1,44 +1,44 @@
 import { join } from 'node:path';
-import { setParameter, setStopped } from '../../cluster/change/resource-settings';
+import { setParameter, setTargetRoleAndWait } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { listText, type Message, problem } from '../../findings/finding';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run } from '../../host/programs/run';
-import { type Attachment, attachmentState, notAttached } from '../../host/storage/attachment';
+import { attachmentState, detachedPaths, type SharedPath } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
-import { attachObstacle, localPath } from '../../inspection/facts/local-path';
-import { accountDifferences, ownersCommand, parseOwners } from '../../inspection/facts/node-differences';
+import { localPath, whyPathCannotBeShared } from '../../inspection/facts/local-path';
+import { accountDifferences, findOwnersCommand, parseOwners } from '../../inspection/facts/node-differences';
 import { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
 import { queryCib } from '../../pacemaker/access';
 import { type SetupContext, type Step, type StepIo, StepPlan, type StepRun } from '../../runner/step';
-import { attachAnother } from '../../shared-data/start';
+import { attachCustomPath } from '../../shared-data/start';
 import { dropListing } from '../../transfer/changed-files';
 import {
   existsOnStorage,
   finishCopy,
   flushStorage,
-  incomingCopy,
   incomingDirectory,
   killOrphanCopies,
   makeParents,
   moveTree,
-  preCopyIn,
-  removeIncoming,
+  preCopyToStaging,
+  removeStagingDirectory,
+  stagedCopy,
 } from '../../transfer/copy';
-import { localSize, outageText, sizeText, spaceProblem } from '../../transfer/space';
-import { collectCovered, listLocal, mergeIntoShared } from '../../transfer/switch/covered';
+import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
+import { mergeHiddenWrites, mergeIntoShared, recordLocalListing } from '../../transfer/switch/covered';
 import {
   awaitWriters,
-  foreignWriters,
-  otherWriters,
-  patienceMs,
+  listWriters,
   requireNoWriters,
-  type Services,
+  type UnitsAndDatabase,
+  unmanagedWriters,
+  writerWaitMs,
 } from '../../transfer/switch/writers';
-import { attachedBy } from '../../xcat/attached';
+import { dataSetOfResource } from '../../xcat/attached';
 import { shareAttachments } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { addToManifest, readManifest } from '../../xcat/records/manifest';
@@ -89,13 +89,13 @@ export const shares: Step<SharesMemo> = {
         ? StepPlan.todo('start the resources that an interrupted run stopped')
         : StepPlan.done('shared already');
     }
-    if (attachedBy(shareddata.name)?.since === undefined) {
+    if (dataSetOfResource(shareddata.name)?.since === undefined) {
       return StepPlan.impossible(
         `${shareddata.name} is not started on ${node}, or was started by an earlier release: wait for it, or restart it`,
       );
     }
     // An interrupted run may have attached some.
-    const local = notAttached(shareAttachments(directory, newShares));
+    const local = detachedPaths(shareAttachments(directory, newShares));
     for (const { path, source } of local) {
       if (memo?.moved.includes(path) || !(await existsOnStorage(directory, source))) continue;
       return StepPlan.impossible(`${source} already exists, and may differ from ${path}: move it away`);
@@ -109,7 +109,7 @@ export const shares: Step<SharesMemo> = {
     return StepPlan.todo(
       `copy ${sizeText(size)} while all services run`,
       paused
-        ? `stop ${paused} for the last pass, and start again after ${outageText(restartSeconds, size, context.options.checksum)}`
+        ? `stop ${paused} for the last pass, and start again after ${outageEstimateText(restartSeconds, size, context.options.checksum)}`
         : 'nothing is stopped',
       ...local.map(({ path, source }) => `copy ${path} of ${node} to ${source}, and mount that over it`),
       ...singleFileNote(paths),
@@ -122,15 +122,15 @@ export const shares: Step<SharesMemo> = {
     const { directory, node, manifest } = context;
     if (!manifest) return;
     if (work.memo) await finish(work.memo, work);
-    const local = notAttached(shareAttachments(directory, context.newShares));
-    await preCopyIn(local, work);
+    const local = detachedPaths(shareAttachments(directory, context.newShares));
+    await preCopyToStaging(local, work);
     const paths = local.map(({ path }) => path);
-    await requireNoWriters(() => unpausedWriters(paths, context), patienceMs.afterCopy, work);
+    await requireNoWriters(() => unpausedWriters(paths, context), writerWaitMs.afterCopy, work);
     const memo: SharesMemo = { directory, node, moved: context.newShares, ...(await servicesToPause(context, paths)) };
     await note(memo);
-    await pause(memo, paths, progress);
+    await stopServicesForCopy(memo, paths, progress);
     for (const attachment of local) await switchOver(attachment, work);
-    await removeIncoming(context.newShares, incomingDirectory(directory, node));
+    await removeStagingDirectory(context.newShares, incomingDirectory(directory, node));
     await finish(memo, work);
     await note({ ...memo, moved: [], units: [], resources: [] });
   },
@@ -148,7 +148,7 @@ function singleFileNote(paths: readonly string[]): string[] {
 }
 
 /** All units of the site, since they may write at any time, and the resources whose services have files open in the paths. */
-export async function servicesToPause(context: Services, paths: readonly string[]): Promise<Paused> {
+export async function servicesToPause(context: UnitsAndDatabase, paths: readonly string[]): Promise<Paused> {
   if (paths.length === 0) return { units: [], resources: [] };
   const registered = registeredUnits(await queryCib());
   const running = await runningSiteUnits({ units: registered });
@@ -162,30 +162,30 @@ export async function servicesToPause(context: Services, paths: readonly string[
   };
 }
 
-export async function pause(
+export async function stopServicesForCopy(
   { units, resources }: Paused,
   paths: readonly string[],
   progress: (text: string) => void,
 ): Promise<void> {
   await stopUnits(units);
-  await setStopped(resources, true);
+  await setTargetRoleAndWait(resources, true);
   await pauseLoggers(paths, Deadline.in(limitMs));
-  await requireNoWriters(() => otherWriters(paths), patienceMs.outage, { progress });
+  await requireNoWriters(() => listWriters(paths), writerWaitMs.outage, { progress });
 }
 
 /** Copies a path for the last time, and attaches the copy. */
-async function switchOver(attachment: Attachment, work: StepRun<SharesMemo>): Promise<void> {
+async function switchOver(attachment: SharedPath, work: StepRun<SharesMemo>): Promise<void> {
   const { directory, node, options } = work.context;
   const { path, source } = attachment;
-  const copy = incomingCopy(path, directory, node);
-  await listLocal(attachment);
+  const copy = stagedCopy(path, directory, node);
+  await recordLocalListing(attachment);
   await finishCopy(copy, work, { checksum: options.checksum, mayChange: true });
   await makeParents(path, directory);
   await moveTree(copy.to, source);
   dropListing(copy.to);
   await flushStorage(directory);
-  await requireNoWriters(() => otherWriters([path]), patienceMs.outage, work);
-  await attachAnother(shareddata.name, attachment, Deadline.in(limitMs));
+  await requireNoWriters(() => listWriters([path]), writerWaitMs.outage, work);
+  await attachCustomPath(shareddata.name, attachment, Deadline.in(limitMs));
   await mergeIntoShared(attachment, directory, work.warn);
 }
 
@@ -204,7 +204,7 @@ async function finish(
     for (const attachment of shareAttachments(directory, moved)) {
       const { path, source } = attachment;
       if (attachmentState(attachment) === 'attached') {
-        await attachAnother(shareddata.name, attachment, Deadline.in(limitMs));
+        await attachCustomPath(shareddata.name, attachment, Deadline.in(limitMs));
         attached.push(path);
       } else if (!(await isInUse(directory, path, registered)) && (await existsOnStorage(directory, source))) {
         await moveTree(source, join(incomingDirectory(directory, node), path));
@@ -214,13 +214,13 @@ async function finish(
     const added = attached.filter((path) => !registered.includes(path));
     if (added.length > 0) await setParameter(shareddata.name, 'shares', [...registered, ...added].join(','));
     forgetListings(moved.filter((path) => ![...attached, ...registered].includes(path)));
-    await collectCovered(shareAttachments(directory, attached), directory, io);
+    await mergeHiddenWrites(shareAttachments(directory, attached), directory, io);
     return attached;
   } finally {
     await resumeLoggers(Deadline.in(limitMs));
-    await setStopped(resources, false);
+    await setTargetRoleAndWait(resources, false);
     // If the management node has moved meanwhile, the units would run on local data.
-    if (attachedBy(shareddata.name)) await startUnits(units, io.warn);
+    if (dataSetOfResource(shareddata.name)) await startUnits(units, io.warn);
   }
 }
 
@@ -239,7 +239,7 @@ export async function shareProblems(context: SetupContext): Promise<Message[]> {
 /** Returns why already shared paths cannot be attached on this node. */
 async function obstacles({ directory, shares, newShares, manifest, relayed }: SetupContext): Promise<Message[]> {
   const shared = shareAttachments(directory, manifest ? shares.filter((path) => !newShares.includes(path)) : []);
-  const detached = notAttached(shared);
+  const detached = detachedPaths(shared);
   if (detached.length === 0) return [];
   const sources = detached.map(({ source }) => source);
   const kinds = relayed
@@ -247,7 +247,7 @@ async function obstacles({ directory, shares, newShares, manifest, relayed }: Se
     : await sharedStorage(directory, Deadline.in(limitMs)).kinds(sources);
   return detached.flatMap((attachment, at) => {
     const { path, source } = attachment;
-    const obstacle = attachObstacle(attachment, 'bind');
+    const obstacle = whyPathCannotBeShared(attachment, 'bind');
     if (obstacle !== undefined) return [obstacle];
     const { kind, real } = localPath(path);
     if (kinds[at] === 'absent') return [`${source} is missing: restore it from a backup`];
@@ -275,7 +275,7 @@ async function ownerProblems(context: SetupContext): Promise<Message[]> {
   for (const { path, source } of shareAttachments(directory, shares)) {
     const isAdded = newShares.includes(path);
     if (!(isAdded ? isGiven(path) : isNew && isOfUnit(path))) continue;
-    const [program = '', ...words] = ownersCommand([isAdded ? path : source]);
+    const [program = '', ...words] = findOwnersCommand([isAdded ? path : source]);
     const owners = parseOwners((await run(program, words, { timeoutMs: walkMs })).stdout);
     // The account names on the node that the files come from are authoritative.
     const from = isAdded ? node : origin?.node;
@@ -291,11 +291,11 @@ async function ownerProblems(context: SetupContext): Promise<Message[]> {
 
 async function writerProblems(context: SetupContext): Promise<Message[]> {
   const { directory, newShares } = context;
-  const local = notAttached(shareAttachments(directory, newShares));
+  const local = detachedPaths(shareAttachments(directory, newShares));
   const paths = local.map(({ path }) => path);
   // The first set-up stops all of xCAT.
-  const find = attachedBy(shareddata.name) ? unpausedWriters : foreignWriters;
-  const writers = await awaitWriters(() => find(paths, context), patienceMs.plan);
+  const find = dataSetOfResource(shareddata.name) ? unpausedWriters : unmanagedWriters;
+  const writers = await awaitWriters(() => find(paths, context), writerWaitMs.plan);
   return writers.map(({ program, pid, unit, place }) => {
     const advice =
       unit === undefined ? 'end it, or leave that directory' : `add --unit ${unit}, or stop that service first`;

@@ -3,36 +3,36 @@ import { databaseFor } from '../../database/engines';
 import { loggerUnits } from '../../host/programs/loggers';
 import type { Writer } from '../../host/programs/writers';
 import { catalogue, unitsOf } from '../../services/catalogue';
-import { running } from '../../services/running';
+import { startedState } from '../../services/running';
 import { xcatdProcesses } from '../../services/xcatd/service';
-import { otherWriters, type Services } from '../../transfer/switch/writers';
+import { listWriters, type UnitsAndDatabase } from '../../transfer/switch/writers';
 import { xcatdUnit } from '../../xcat/layout';
 
 // While the management node runs, a path is switched by stopping only what writes to it. The plan and the run both ask here, so that the
 // plan accepts no writer that the run would leave running.
 
 /** The resources to stop, so that their services no longer write to these paths. */
-export function writingResources(paths: readonly string[], database: Services['database']): string[] {
-  const resources = otherWriters(paths).map(resourceFinder(database));
-  return [...running.resources(), db.name].filter((resource) => resources.includes(resource));
+export function writingResources(paths: readonly string[], database: UnitsAndDatabase['database']): string[] {
+  const resources = listWriters(paths).map(resourceFinder(database));
+  return [...startedState.resources(), db.name].filter((resource) => resources.includes(resource));
 }
 
 /** The writers that would remain after the stop of those resources, the site's units and the system logger. */
-export function unpausedWriters(paths: readonly string[], { units, database }: Services): Writer[] {
+export function unpausedWriters(paths: readonly string[], { units, database }: UnitsAndDatabase): Writer[] {
   const paused = [...units.map(({ name }) => name), ...loggerUnits];
   const resourceOf = resourceFinder(database);
-  return otherWriters(paths).filter((writer) => !paused.includes(writer.unit ?? '') && !resourceOf(writer));
+  return listWriters(paths).filter((writer) => !paused.includes(writer.unit ?? '') && !resourceOf(writer));
 }
 
 /** Returns a function that names the resource whose stop ends a process. */
-function resourceFinder(database: Services['database']): (writer: Writer) => string | undefined {
+function resourceFinder(database: UnitsAndDatabase['database']): (writer: Writer) => string | undefined {
   const byUnit = new Map(
     databaseFor(database)
       .runningUnits()
       .map((unit): [string, string] => [unit, db.name]),
   );
-  for (const resource of running.resources()) {
-    const { services = [], idle = [] } = running.recall(resource) ?? {};
+  for (const resource of startedState.resources()) {
+    const { services = [], idle = [] } = startedState.recall(resource) ?? {};
     // xCAT may since have started a service that was idle.
     for (const { name, units } of [...services, ...idle.map((name) => ({ name, units: unitsOf(name) }))])
       if (catalogue[name].supervisor !== 'node') for (const unit of units) byUnit.set(unit, resource);

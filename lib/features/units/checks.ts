@@ -1,30 +1,30 @@
 import { groupId } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
-import { failedText, isInTransition } from '../../cluster/state/situation';
+import { failedActionText, isInTransition } from '../../cluster/state/situation';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
 import type { LocalUnit } from '../../host/programs/local-units';
-import type { Starters } from '../../host/programs/unit-starters';
-import { type Answers, fact, NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import type { UnitActivators } from '../../host/programs/unit-starters';
+import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import {
   type Check,
   check,
+  type FactQueries,
   type Facts,
   isActive,
   registeredCluster,
-  type SiteQuestions,
   settingsOrSkip,
 } from '../../inspection/questions';
 import { missingConstraints } from '../../inspection/rules/registration';
-import { foreignStarters } from '../../inspection/rules/unit-starters';
+import { activatorFindings } from '../../inspection/rules/unit-starters';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { type UnitState, unitStates, withLocalState } from './resources';
 
 /** The facts that these checks need beyond the site's. */
-export function unitQuestions(site: SiteQuestions, deadline: Deadline) {
+export function unitFactQueries(site: FactQueries, deadline: Deadline) {
   return {
     siteUnits: fact(async (): Promise<LocalUnit[]> => {
       const cib = valueIfKnown(await site.cluster())?.cib;
@@ -33,7 +33,7 @@ export function unitQuestions(site: SiteQuestions, deadline: Deadline) {
   };
 }
 
-type Known = Facts & Answers<ReturnType<typeof unitQuestions>>;
+type Known = Facts & Results<ReturnType<typeof unitFactQueries>>;
 
 export const unitChecks: readonly Check<Known>[] = [
   check('site-units', "the site's own units run with the management node only", (facts) => {
@@ -55,7 +55,7 @@ export const unitChecks: readonly Check<Known>[] = [
 export function unitFindings({ cib, situation }: Pick<Cluster, 'cib' | 'situation'>): Finding[] {
   const findingOf = ({ id, name, role, disabled, failures }: UnitState): Finding[] => {
     const advice = remedy`see why, on that node: ${{ command: `journalctl -u ${name}` }}; after the repair: ${{ cleanup: id }}`;
-    const failed = failures.map(failedText).join('; ');
+    const failed = failures.map(failedActionText).join('; ');
     const { activeNode } = situation;
     const isDown = activeNode !== undefined && role !== 'Started' && !disabled && !isInTransition({ role });
     if (isDown && failed) return [problem(`${name} does not run on ${activeNode}: ${failed}`, advice)];
@@ -81,7 +81,7 @@ function localFinding({ name, installed, enabled, running }: LocalUnit, isActive
   return ok(name);
 }
 
-function starterFindings(starters: Starters, isActiveNode: boolean): Finding[] {
+function starterFindings(starters: UnitActivators, isActiveNode: boolean): Finding[] {
   const { name, links, isEnabledScript, sockets, activeTriggers } = starters;
   const triggers = [...new Set([...sockets, ...(isActiveNode ? [] : activeTriggers)])];
   const causes = [...triggers, ...links.map(({ path }) => path), ...(isEnabledScript ? ['its runlevel links'] : [])];
@@ -89,7 +89,7 @@ function starterFindings(starters: Starters, isActiveNode: boolean): Finding[] {
     `${name} can be started outside the cluster by ${listText(causes)}`,
     'it could run on the passive node, or fail to stop and get a node fenced: run xcatha-setup here again',
   );
-  return [...(causes.length > 0 ? [repairable] : []), ...foreignStarters(starters)];
+  return [...(causes.length > 0 ? [repairable] : []), ...activatorFindings(starters)];
 }
 
 function constraintFinding(cib: Cib, { id }: UnitState): Finding | undefined {

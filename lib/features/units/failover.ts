@@ -1,4 +1,4 @@
-import type { SiteUnit } from '../../cluster/configuration/followers';
+import type { CustomUnit } from '../../cluster/configuration/followers';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -13,16 +13,16 @@ import { unitTimeouts, withLocalState } from './resources';
  */
 export async function unitsToChange(
   action: 'start' | 'stop',
-  units: readonly SiteUnit[],
+  units: readonly CustomUnit[],
   deadline: Deadline,
-): Promise<SiteUnit[]> {
+): Promise<CustomUnit[]> {
   const local = await withLocalState(units, deadline);
   if (action === 'start') return local.filter(({ running }) => !running);
   return local.filter(({ installed, running }) => installed || running).toReversed();
 }
 
 /** Starts all of them. @throws Failure `unit-start` for the first critical one that failed; the management node stays up. */
-export async function startSiteUnits(units: readonly SiteUnit[], show: Reporter): Promise<void> {
+export async function startSiteUnits(units: readonly CustomUnit[], show: Reporter): Promise<void> {
   const failures: unknown[] = [];
   for (const { name, critical } of units) {
     try {
@@ -37,7 +37,7 @@ export async function startSiteUnits(units: readonly SiteUnit[], show: Reporter)
 }
 
 /** @throws Failure `unit-stop`. */
-export async function stopSiteUnits(units: readonly SiteUnit[], show: Reporter): Promise<void> {
+export async function stopSiteUnits(units: readonly CustomUnit[], show: Reporter): Promise<void> {
   for (const { name } of units) {
     await stopUnit(name, Deadline.in(1000 * unitTimeouts.stop), 500 * unitTimeouts.stop);
     show.say(`stopped ${name}`);

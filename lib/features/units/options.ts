@@ -1,4 +1,4 @@
-import { type SiteUnit, unitResourceId } from '../../cluster/configuration/followers';
+import { type CustomUnit, unitResourceId } from '../../cluster/configuration/followers';
 import { registeredUnits } from '../../cluster/state/followers';
 import { loggerUnits } from '../../host/programs/loggers';
 import { type Cib, primitives } from '../../pacemaker/cib';
@@ -11,7 +11,7 @@ import { unitResources } from './resources';
 export const unitsFeature: Feature = {
   optionProblems: ({ units = [], database }) =>
     units.flatMap((text) =>
-      valueProblems('unit', text, unitTextProblem(text) ?? unitRefusal(readUnit(text).name, engineOf(database))),
+      valueProblems('unit', text, unitTextProblem(text) ?? whyUnitIsRefused(readUnit(text).name, engineOf(database))),
     ),
   generated: async ({ units = [] }) => ({ further: unitResources(mergeUnits(units.map(readUnit))) }),
   resources: ({ units }) => unitResources(units),
@@ -25,7 +25,7 @@ export const unitsFeature: Feature = {
 };
 
 /** Reads NAME[.service][:critical]. */
-export function readUnit(text: string): SiteUnit {
+export function readUnit(text: string): CustomUnit {
   return { name: text.replace(/(\.service)?(:critical)?$/, ''), critical: text.endsWith(':critical') };
 }
 
@@ -39,7 +39,7 @@ function unitTextProblem(text: string): string | undefined {
 }
 
 /** Removes duplicates, keeping each unit's first position. A unit is critical if any of its entries is. */
-export function mergeUnits(units: readonly SiteUnit[]): SiteUnit[] {
+export function mergeUnits(units: readonly CustomUnit[]): CustomUnit[] {
   return [...new Set(units.map(({ name }) => name))].map((name) => ({
     name,
     critical: units.some((unit) => unit.name === name && unit.critical),
@@ -53,7 +53,7 @@ const hostUnits =
 const databaseUnits = { sqlite: undefined, postgresql: /^postgresql/, mariadb: /^(mariadb|mysqld?)$/ } as const;
 
 /** Why the cluster cannot run a site unit. The text follows its name in a message. Without a `cib`, only the name is judged. */
-export function unitRefusal(name: string, database: DatabaseEngine, cib?: Cib): string | undefined {
+export function whyUnitIsRefused(name: string, database: DatabaseEngine, cib?: Cib): string | undefined {
   if (hostUnits.test(name) || loggerUnits.includes(name)) return 'is needed on each host';
   const managed = serviceNames.flatMap((service) => [...catalogue[service].candidates(), ...unitsOf(service)]);
   if (managed.includes(name) || databaseUnits[database]?.test(name)) return 'is managed by xcatha already';

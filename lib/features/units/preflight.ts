@@ -5,7 +5,7 @@ import type { Deadline } from '../../ocf/deadline';
 import type { SetupOptions } from '../../options';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { valueProblems } from '../feature';
-import { mergeUnits, readUnit, unitRefusal } from './options';
+import { mergeUnits, readUnit, whyUnitIsRefused } from './options';
 import { withLocalState } from './resources';
 
 /**
@@ -24,7 +24,7 @@ export async function resolveUnits(
   const problems = given.flatMap(({ name, realName, installed }) => {
     if (known.some((unit) => unit.name === realName)) return [];
     const absent = installed ? undefined : 'is not installed on this node, or is masked';
-    return valueProblems('unit', name, unitRefusal(realName, options.database, cib) ?? absent);
+    return valueProblems('unit', name, whyUnitIsRefused(realName, options.database, cib) ?? absent);
   });
   const added = given.map(({ realName, critical }) => ({ name: realName, critical }));
   const units = mergeUnits([...known, ...(postponesNew ? [] : added)]);
@@ -40,7 +40,7 @@ export async function resolveUnits(
 }
 
 /** Those values of --unit whose service is installed on this node. */
-export async function installedAmong(texts: readonly string[], deadline: Deadline): Promise<string[]> {
+export async function filterInstalledUnits(texts: readonly string[], deadline: Deadline): Promise<string[]> {
   const local = await withLocalState(texts.map(readUnit), deadline);
   return texts.filter((_text, at) => local[at]?.installed);
 }

@@ -1,8 +1,8 @@
-import { type SiteUnit, unitResourceId } from '../../cluster/configuration/followers';
-import { buildResource, type Companion, followerMeta, groupId } from '../../cluster/configuration/model';
+import { type CustomUnit, unitResourceId } from '../../cluster/configuration/followers';
+import { buildResource, colocatedMeta, groupId, type UngroupedResource } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
-import type { Situation } from '../../cluster/state/situation';
+import type { ClusterStatus } from '../../cluster/state/situation';
 import { localUnits } from '../../host/programs/local-units';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
@@ -10,7 +10,7 @@ import type { Cib } from '../../pacemaker/cib';
 export type UnitState = ReturnType<typeof unitStates>[number];
 
 /** The current state of the site's units. `disabled`: stopped by its target-role. */
-export function unitStates(cib: Cib, { units, failures }: Situation) {
+export function unitStates(cib: Cib, { units, failures }: ClusterStatus) {
   return registeredUnits(cib).map((unit) => {
     const { role = 'Stopped', nodes = [], disabled = false } = units.find(({ id }) => id === unit.id) ?? {};
     return {
@@ -24,7 +24,7 @@ export function unitStates(cib: Cib, { units, failures }: Situation) {
 }
 
 /** Adds to each unit its state on this node. */
-export async function withLocalState<Unit extends SiteUnit>(units: readonly Unit[], deadline: Deadline) {
+export async function withLocalState<Unit extends CustomUnit>(units: readonly Unit[], deadline: Deadline) {
   const names = units.map(({ name }) => name);
   return (await localUnits(names, deadline)).map((local, at) => ({ ...(units[at] as Unit), ...local }));
 }
@@ -37,7 +37,7 @@ export const unitTimeouts = { monitor: 100, start: 100, stop: 200 } as const;
  * failures in placing the resource that it is colocated with, but only while that resource is active. So it is colocated with the
  * address, which stays active when other members restart.
  */
-export function unitResources(units: readonly SiteUnit[]): Companion[] {
+export function unitResources(units: readonly CustomUnit[]): UngroupedResource[] {
   const operations = Object.entries(unitTimeouts).map(
     ([action, timeout]) => [action, action === 'monitor' ? '30s' : '0s', `${timeout}s`] as const,
   );
@@ -53,7 +53,7 @@ export function unitResources(units: readonly SiteUnit[]): Companion[] {
     const withXcat = `${id}-with-xcat`;
     return {
       resource: buildResource(id, name, {}, operations),
-      meta: followerMeta(id, { critical: String(critical) }),
+      meta: colocatedMeta(id, { critical: String(critical) }),
       // A registered unit can be made critical later. Only the administrator can make it non-critical again.
       turnsOn: critical ? 'critical' : undefined,
       constraints: [...unitOrders, { id: withXcat, rsc: id, 'with-rsc': vip.name }],

@@ -14,26 +14,26 @@ import { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../runner/step';
 import { currentAttachments } from '../../xcat/attached';
-import type { Retirable, Retirement } from '../feature';
+import type { RetirableOption, Retirement } from '../feature';
 import { readUnit } from './options';
 import { unitResources } from './resources';
-import { pastChanges, restoreStarters, startUnits, type UnitsMemo, wasSocketActivated } from './steps';
+import { journaledUnitChanges, restoreActivators, startUnits, type UnitsUndo, wasSocketActivated } from './steps';
 
 const limitMs = 60_000;
 
-export const retirableUnits: Retirable = {
+export const retirableUnits: RetirableOption = {
   option: 'units',
   nameOf: (text) => readUnit(text).name,
   resolve: async (names, deadline) => (await localUnits(names, deadline)).map(({ realName }) => realName),
   registered: (cib) => registeredUnits(cib).map(({ name }) => name),
   leftOver({ journal }) {
-    const { enabled, running } = pastChanges(journal);
+    const { enabled, running } = journaledUnitChanges(journal);
     return [...enabled, ...running];
   },
 };
 
 /** A unit goes on running, under systemd, on the host where it ran. On any other host it stays off, so that it never runs twice. */
-export const units: Step<never, Retirement> = {
+export const retireUnitsStep: Step<never, Retirement> = {
   id: 'retire-units',
   name: "the site's units",
   title: ({ request }) => `systemd alone controls ${request.units.join(', ')}`,
@@ -70,7 +70,7 @@ export const units: Step<never, Retirement> = {
     const { request, journal } = context;
     const kept = runningUnits(context);
     const { links, ties } = changesOf(kept, journal);
-    await restoreStarters(changesOf(request.units, journal).ties, links);
+    await restoreActivators(changesOf(request.units, journal).ties, links);
     const atBoot = kept.filter((name) => !wasSocketActivated(name, journal));
     await enableAtBoot(atBoot, Deadline.in(limitMs));
     // A socket cannot start after its service.
@@ -80,13 +80,13 @@ export const units: Step<never, Retirement> = {
 
 /** The retired units that ran on this node when the run began, in start order. */
 export function runningUnits({ registered, cluster, node, journal }: Retirement): readonly string[] {
-  const noted = journal.memo<Pick<UnitsMemo, 'running'>>('retire-stop');
+  const noted = journal.memo<Pick<UnitsUndo, 'running'>>('retire-stop');
   const runs = (id: string) => cluster.situation.units.some((one) => one.id === id && one.nodes.includes(node));
   return noted?.running ?? registered.units.filter(({ id }) => runs(id)).map(({ name }) => name);
 }
 
 /** The orders of the units that stay. One that started after a retired unit now starts after the unit before that. */
-export function stayingOrders({ request }: Retirement, cib: Cib) {
+export function remainingOrderConstraints({ request }: Retirement, cib: Cib) {
   const staying = unitResources(registeredUnits(cib).filter(({ name }) => !request.units.includes(name)));
   return staying.flatMap((one) => one.constraints).flatMap((one) => ('first' in one ? [one] : []));
 }
@@ -104,7 +104,7 @@ function writerProblems({ request }: Retirement, kept: readonly string[]): Findi
 
 /** What the set-ups of this host have changed for these units. */
 function changesOf(names: readonly string[], journal: Journal) {
-  const past = pastChanges(journal);
+  const past = journaledUnitChanges(journal);
   const ties = past.ties.filter(({ service }) => names.includes(serviceName(service)));
   const files = [...names.map(unitName), ...ties.map(({ socket }) => socket)];
   const isOwnLink = ({ path, target }: Symlink) => files.includes(basename(path)) || files.includes(basename(target));
@@ -112,15 +112,15 @@ function changesOf(names: readonly string[], journal: Journal) {
 }
 
 /** The history in this node's journal without the retired units, which a removal must leave alone. */
-export function pastWithoutUnits({ request, journal }: Retirement): Journal['past'] {
+export function historyWithoutUnits({ request, journal }: Retirement): Journal['past'] {
   return journal.past.map((entry) =>
     entry.memo && ['units', 'data'].includes(entry.step)
-      ? { ...entry, memo: withoutUnits(entry.memo as Partial<UnitsMemo>, request.units, journal) }
+      ? { ...entry, memo: withoutUnits(entry.memo as Partial<UnitsUndo>, request.units, journal) }
       : entry,
   );
 }
 
-function withoutUnits(memo: Partial<UnitsMemo>, names: readonly string[], journal: Journal): Partial<UnitsMemo> {
+function withoutUnits(memo: Partial<UnitsUndo>, names: readonly string[], journal: Journal): Partial<UnitsUndo> {
   const { ties, links, files } = changesOf(names, journal);
   const others = (all: readonly string[]) => all.filter((unit) => !files.includes(unitName(unit)));
   return {

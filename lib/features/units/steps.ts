@@ -1,12 +1,12 @@
 import { rmSync } from 'node:fs';
 import { listText } from '../../findings/finding';
 import { reloadUnits } from '../../host/programs/owned-units';
-import { isTied, type SocketTie, tieSocket, untieSocket } from '../../host/programs/tied-sockets';
+import { bindSocketToService, isSocketBound, type SocketBinding, unbindSocket } from '../../host/programs/tied-sockets';
 import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
-import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
+import { activatorsOf, readLocalUnits, type UnitActivators } from '../../host/programs/unit-starters';
 import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
-import { foreignStarters } from '../../inspection/rules/unit-starters';
+import { activatorFindings } from '../../inspection/rules/unit-starters';
 import { Journal } from '../../journal/journal';
 import { savedProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
@@ -20,7 +20,7 @@ const gracefulStopMs = 100_000;
 const unitMs = 120_000;
 
 /** The site's units and their sockets as they were before a run. Services are named without their suffix. */
-export interface UnitsMemo {
+export interface UnitsUndo {
   readonly enabled: readonly string[];
   /** Those that ran and were stopped. */
   readonly running: readonly string[];
@@ -31,14 +31,14 @@ export interface UnitsMemo {
   readonly stoppedForCopy?: readonly string[];
   /** The links that were removed. */
   readonly links?: readonly Symlink[];
-  readonly ties?: readonly SocketTie[];
+  readonly ties?: readonly SocketBinding[];
 }
 
 /**
  * From now on the cluster alone starts the site's units, and their sockets start and stop with them. On the active node they keep running,
  * and the cluster adopts them.
  */
-export const units: Step<UnitsMemo> = {
+export const units: Step<UnitsUndo> = {
   id: 'units',
   name: "the site's units",
   title: ({ units: all }) => `only the cluster starts ${all.map(({ name }) => name).join(', ')}`,
@@ -48,7 +48,7 @@ export const units: Step<UnitsMemo> = {
     // systemd may still know links that the interrupted run has removed.
     if (context.journal.entry('units')?.state === 'begun') return StepPlan.todo('finish disabling them');
     const { starters, running } = await survey(context);
-    const problems = starters.flatMap(foreignStarters);
+    const problems = starters.flatMap(activatorFindings);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     // On the first node, the step "data" stops them.
     const isStoppedHere = context.manifest || context.journal.isDone('data');
@@ -66,7 +66,7 @@ export const units: Step<UnitsMemo> = {
     const { starters, running } = await survey(context);
     const toStop = isActiveHere(context) ? [] : running;
     const links = starters.flatMap((one) => one.links);
-    const untied = starters.flatMap(tiesOf).filter((tie) => !isTied(tie));
+    const untied = starters.flatMap(tiesOf).filter((tie) => !isSocketBound(tie));
     const ties = union(memo?.ties, untied);
     await note({
       enabled: union(memo?.enabled, starters.flatMap(({ enabled }) => enabled).map(serviceName)),
@@ -76,7 +76,7 @@ export const units: Step<UnitsMemo> = {
       ties,
     });
     await stopUnits(toStop);
-    for (const tie of ties) await tieSocket(tie);
+    for (const tie of ties) await bindSocketToService(tie);
     // systemctl disable would also disable the units of Also=, and remove a unit file that is itself a link.
     for (const { path } of links) rmSync(path, { force: true });
     const scripts = starters.filter(({ isEnabledScript }) => isEnabledScript).map(({ name }) => name);
@@ -86,7 +86,7 @@ export const units: Step<UnitsMemo> = {
   },
 
   async undo({ memo, warn }) {
-    await restoreStarters(memo.ties ?? [], memo.links ?? []);
+    await restoreActivators(memo.ties ?? [], memo.links ?? []);
     await enableAtBoot(memo.enabled, Deadline.in(lookMs));
     const stopped = memo.running.filter((unit) => !memo.stoppedForCopy?.includes(unit));
     await startUnits(stopped, warn);
@@ -94,17 +94,19 @@ export const units: Step<UnitsMemo> = {
 };
 
 /** Unties these sockets from their services, and puts back these links. */
-export async function restoreStarters(ties: readonly SocketTie[], links: readonly Symlink[]): Promise<void> {
-  for (const tie of ties) untieSocket(tie);
+export async function restoreActivators(ties: readonly SocketBinding[], links: readonly Symlink[]): Promise<void> {
+  for (const tie of ties) unbindSocket(tie);
   restoreLinks(links);
   await reloadUnits(Deadline.in(lookMs));
 }
 
 /** What can start the site's units, and which of them and their sockets run now, in start order. */
-async function survey(context: Pick<SetupContext, 'units'>): Promise<{ starters: Starters[]; running: string[] }> {
+async function survey(
+  context: Pick<SetupContext, 'units'>,
+): Promise<{ starters: UnitActivators[]; running: string[] }> {
   const names = context.units.map(({ name }) => name);
   const local = await readLocalUnits(names, Deadline.in(lookMs));
-  const starters = startersOf(local, names);
+  const starters = activatorsOf(local, names);
   const running = names.flatMap((name) => [
     ...(starters.find((one) => one.name === name)?.activeTriggers ?? []),
     ...(local.units.get(unitName(name))?.isActive ? [name] : []),
@@ -112,11 +114,11 @@ async function survey(context: Pick<SetupContext, 'units'>): Promise<{ starters:
   return { starters, running };
 }
 
-function tiesOf({ name, sockets }: Starters): SocketTie[] {
+function tiesOf({ name, sockets }: UnitActivators): SocketBinding[] {
   return sockets.map((socket) => ({ socket, service: unitName(name) }));
 }
 
-function disablingPlan(starters: Starters): string[] {
+function disablingPlan(starters: UnitActivators): string[] {
   const { name, enabled, links } = starters;
   const removal = links.length > 0 ? ` (removes only ${listText(links.map(({ path }) => path))})` : '';
   const disabled = enabled.map(serviceName).join(' ') || name;
@@ -130,7 +132,7 @@ function disablingPlan(starters: Starters): string[] {
  * Returns the site's units that the step "data" stopped. This step records them too, so that a removal can tell them from xCAT's services.
  */
 function stoppedForCopy({ journal, units: all }: SetupContext): string[] {
-  const stopped = journal.memo<Pick<UnitsMemo, 'running'>>('data')?.running ?? [];
+  const stopped = journal.memo<Pick<UnitsUndo, 'running'>>('data')?.running ?? [];
   return stopped.filter((unit) => isTrigger(unit) || all.some(({ name }) => name === unit));
 }
 
@@ -166,12 +168,12 @@ export const restoreUnitLinks: RemovalStep = {
   id: 'unit-links',
   title: () => "the links and sockets of the site's units are as before the set-up",
   applies: () => {
-    const { links, ties } = pastChanges(Journal.read());
+    const { links, ties } = journaledUnitChanges(Journal.read());
     return links.length + ties.length > 0;
   },
 
   async check(context) {
-    const { links, ties } = pastChanges(context.journal);
+    const { links, ties } = journaledUnitChanges(context.journal);
     const plan = [
       ...ties.map(({ socket, service }) => `remove the drop-ins that tie ${socket} to ${service}`),
       ...(isSuperseded(context) ? [] : links.map(({ path }) => `restore ${path}`)),
@@ -180,8 +182,8 @@ export const restoreUnitLinks: RemovalStep = {
   },
 
   async run({ context, warn }) {
-    const { links, ties, running } = pastChanges(context.journal);
-    await restoreStarters(ties, isSuperseded(context) ? [] : links);
+    const { links, ties, running } = journaledUnitChanges(context.journal);
+    await restoreActivators(ties, isSuperseded(context) ? [] : links);
     if (isSuperseded(context)) return;
     // A socket cannot start after its service.
     const sockets = ties.map(({ socket }) => socket).filter((one) => context.takesData || running.includes(one));
@@ -194,21 +196,21 @@ export function siteUnitsToRestore({
   journal,
   set,
   takesData,
-}: RemovalContext): Pick<UnitsMemo, 'enabled' | 'running'> {
+}: RemovalContext): Pick<UnitsUndo, 'enabled' | 'running'> {
   const kept = takesData ? (savedProgress(set)?.units ?? []) : [];
   const atBoot = kept.filter((unit) => !wasSocketActivated(unit, journal));
-  const { enabled, running } = pastChanges(journal);
+  const { enabled, running } = journaledUnitChanges(journal);
   return { enabled: [...atBoot, ...enabled], running: [...kept, ...running] };
 }
 
 /** Whether one of a service's sockets was enabled before the set-up. The service then needs no enabling of its own. */
 export function wasSocketActivated(name: string, journal: Journal): boolean {
-  const { enabled, ties } = pastChanges(journal);
+  const { enabled, ties } = journaledUnitChanges(journal);
   return ties.some(({ socket, service }) => service === unitName(name) && enabled.includes(socket));
 }
 
-export function pastChanges(journal: Journal | undefined): Required<Omit<UnitsMemo, 'stoppedForCopy'>> {
-  const memos = journal?.pastMemos<UnitsMemo>('units') ?? [];
+export function journaledUnitChanges(journal: Journal | undefined): Required<Omit<UnitsUndo, 'stoppedForCopy'>> {
+  const memos = journal?.pastMemos<UnitsUndo>('units') ?? [];
   return {
     enabled: memos.flatMap(({ enabled }) => enabled),
     running: memos.flatMap(({ running }) => running),

@@ -2,16 +2,16 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { errorLine } from '../programs/error-line';
 import { findProcesses, killProcess } from '../programs/processes';
 import { failureCause, run } from '../programs/run';
-import { lacksAttributes, mountOf, readMounts } from '../storage/mounts';
+import { lacksAclSupport, mountOf, readMounts } from '../storage/mounts';
 import { literalPattern, pseudoPathsIn } from '../storage/submounts';
 
 // Archives of GNU tar, and their checksums.
 
 /** Effectively no timeout: a large archive can take very long, and the administrator can interrupt it. */
-export const archiveMs = 7 * 24 * 3600_000;
+export const tarTimeoutMs = 7 * 24 * 3600_000;
 
 /** Trees to put into an archive. Its members are named by their paths below `top`. */
-export interface Trees {
+export interface ArchiveContents {
   readonly top: string;
   /** Each with a leading slash, as are the patterns. */
   readonly paths: readonly string[];
@@ -23,7 +23,7 @@ export interface Trees {
 
 /** As for a copy: ACLs and extended attributes where the file system has them, but no SELinux labels. */
 function attributeFlags(place: string): string[] {
-  if (lacksAttributes(mountOf(readMounts(), place)?.type)) return [];
+  if (lacksAclSupport(mountOf(readMounts(), place)?.type)) return [];
   return ['--acls', '--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
 }
 
@@ -37,7 +37,7 @@ const filesChanged = 1;
 const vanished = /No such file or directory$|file changed as we read it$|Exiting with failure status/;
 
 /** Writes an archive, without the content of pseudo file systems. Returns tar's message if files changed meanwhile. @throws Error. */
-export async function pack(file: string, trees: Trees, stop: AbortSignal): Promise<string | undefined> {
+export async function pack(file: string, trees: ArchiveContents, stop: AbortSignal): Promise<string | undefined> {
   const { top, paths, excluded = [], entries = [] } = trees;
   const mounts = readMounts();
   const pseudo = paths.flatMap((path) =>
@@ -52,7 +52,7 @@ export async function pack(file: string, trees: Trees, stop: AbortSignal): Promi
     ...paths.map((path) => `.${path}`),
   ];
   const input = entries.map((path) => `.${path}\0`).join('');
-  const result = await run('tar', args, { input, timeoutMs: archiveMs, stop });
+  const result = await run('tar', args, { input, timeoutMs: tarTimeoutMs, stop });
   if (result.code === 0) return undefined;
   const haveVanished = paths.length === 0 && result.stderr.split('\n').every((line) => vanished.test(line));
   if (result.code === filesChanged || haveVanished) return errorLine(result.stderr);
@@ -79,14 +79,14 @@ export async function unpack(
     ...excluding(excluded),
     `--directory=${top}`,
   ];
-  const result = await run('tar', args, { timeoutMs: archiveMs, stop });
+  const result = await run('tar', args, { timeoutMs: tarTimeoutMs, stop });
   if (result.code !== 0) throw new Error(`cannot extract ${file}: ${failureCause(result)}`);
 }
 
 /** Extracts those members that match one of the wildcard patterns, if any does. @throws Error. */
 export async function unpackMatching(file: string, top: string, patterns: readonly string[]): Promise<void> {
   const flags = ['--extract', `--file=${file}`, `--directory=${top}`, '--wildcards', '--'];
-  const result = await run('tar', [...flags, ...patterns.map((pattern) => `.${pattern}`)], { timeoutMs: archiveMs });
+  const result = await run('tar', [...flags, ...patterns.map((pattern) => `.${pattern}`)], { timeoutMs: tarTimeoutMs });
   const isUnmatched = (line: string) => /Not found in archive$|Exiting with failure status/.test(line);
   if (result.code !== 0 && !result.stderr.trim().split('\n').every(isUnmatched))
     throw new Error(`cannot extract ${file}: ${failureCause(result)}`);
@@ -109,7 +109,7 @@ export function killExtraction(top: string): void {
 
 /** The SHA-256 of a file, in hexadecimal. @throws Error. */
 export async function sha256(file: string, stop?: AbortSignal): Promise<string> {
-  const result = await run('sha256sum', [], { inputFile: file, timeoutMs: archiveMs, stop });
+  const result = await run('sha256sum', [], { inputFile: file, timeoutMs: tarTimeoutMs, stop });
   if (result.code !== 0) throw new Error(`cannot read ${file}: ${failureCause(result)}`);
   return result.stdout.slice(0, 64);
 }

@@ -48,13 +48,13 @@ export async function replaceFile(path: string, text: string | Uint8Array, mode 
 }
 
 /** Like replaceFile, but first creates the directories above the file. */
-export async function putFile(path: string, text: string, mode?: number): Promise<void> {
+export async function writeFileWithDirs(path: string, text: string, mode?: number): Promise<void> {
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   await replaceFile(path, text, mode);
 }
 
 /** Replaces a link with a file, or a file with a link, in one step. Throws system errors. */
-export function replaceEntry(path: string, entry: { readonly text: Uint8Array } | { readonly target: string }): void {
+export function swapFileOrLink(path: string, entry: { readonly text: Uint8Array } | { readonly target: string }): void {
   const temporary = temporaryOf(path);
   rmSync(temporary, { force: true });
   try {
@@ -73,14 +73,14 @@ function temporaryOf(target: string): string {
   return join(dirname(target), `.${basename(target)}.xcatha-new`);
 }
 
-/** Removes the temporary file of an interrupted replaceFile or replaceEntry. Throws system errors. */
-export function discardUnfinished(path: string): void {
+/** Removes the temporary file of an interrupted replaceFile or swapFileOrLink. Throws system errors. */
+export function removeTemporaryFile(path: string): void {
   for (const file of new Set([resolveLinks(path), path])) rmSync(temporaryOf(file), { force: true });
 }
 
 /** Removes a file, and the temporary file of an interrupted replaceFile. Throws system errors. */
 export function removeFile(path: string): void {
-  discardUnfinished(path);
+  removeTemporaryFile(path);
   rmSync(path, { force: true });
 }
 
@@ -147,5 +147,5 @@ export function readRecord<T>(path: string, whole: (value: unknown) => T | undef
 
 /** Writes a JSON record atomically and durably, readable only by root. Throws system errors. */
 export async function writeRecord(path: string, record: unknown): Promise<void> {
-  await putFile(path, JSON.stringify(record), 0o600);
+  await writeFileWithDirs(path, JSON.stringify(record), 0o600);
 }

@@ -44,14 +44,14 @@ function readConfigFile(path: string): string | undefined {
 }
 
 /** Like readConfigFiles, for another syntax. `includesOf` returns the paths that a text includes. */
-export function* readIncluding(
+export function* readWithIncludes(
   paths: readonly string[],
   includesOf: (text: string) => string[],
 ): Generator<[path: string, text: string | undefined]> {
   const depths = new Map(paths.map((path) => [path, 0]));
   // The iteration includes the paths that it adds.
   for (const [path, depth] of depths) {
-    requireDepth(path, depth);
+    checkIncludeDepth(path, depth);
     const text = readConfigFile(path);
     yield [path, text];
     for (const included of includesOf(text ?? '')) if (!depths.has(included)) depths.set(included, depth + 1);
@@ -59,7 +59,7 @@ export function* readIncluding(
 }
 
 /** @throws Error if a file is included through too many others. */
-export function requireDepth(path: string, depth: number): void {
+export function checkIncludeDepth(path: string, depth: number): void {
   if (depth > depthLimit) throw new Error(`${path} is nested deeper than the limit of ${depthLimit} includes`);
 }
 
@@ -84,19 +84,19 @@ function followIncludes(main: string, { read, expand }: FileSource): Generator<T
   let count = 0;
   /** A name is relative to the server's working directory: named's `directory`, or /, or by a unit's setting that of the file. */
   const find = (name: string, from: string): string[] => {
-    const below = (base: string) => expand(resolve(base, pathIn(name))).filter((path) => read(path) !== undefined);
+    const below = (base: string) => expand(resolve(base, utf8Path(name))).filter((path) => read(path) !== undefined);
     const found = below(directory ?? '/');
     return found.length > 0 || directory !== undefined ? found : below(dirname(from));
   };
 
   function* visit(path: string, outer: readonly string[]): Generator<Token> {
     if (outer.includes(path)) return;
-    requireDepth(path, outer.length);
+    checkIncludeDepth(path, outer.length);
     if (++count > includeLimit) throw new Error(`${main} has more than the limit of ${includeLimit} includes`);
     let words: Token[] = [];
     for (const token of tokensIn(read(path) ?? '', path)) {
       const keyword = token.text === ';' && isQuoted(words[1]) ? words[0]?.text.toLowerCase() : undefined;
-      if (keyword === 'directory') directory = resolve('/', pathIn(unquoted(words[1])));
+      if (keyword === 'directory') directory = resolve('/', utf8Path(unquoted(words[1])));
       if (token.text.startsWith('<?')) {
         const [included] = find(token.text.split('"')[1] ?? '', path);
         yield* included === undefined ? [token] : visit(included, [...outer, path]);
@@ -110,7 +110,7 @@ function followIncludes(main: string, { read, expand }: FileSource): Generator<T
 }
 
 /** Converts a path taken from such a text from latin1 to UTF-8. */
-export function pathIn(text: string): string {
+export function utf8Path(text: string): string {
   return Buffer.from(text, 'latin1').toString();
 }
 

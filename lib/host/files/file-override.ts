@@ -2,9 +2,9 @@ import { linkSync, lstatSync, mkdirSync, renameSync, rmdirSync, rmSync } from 'n
 import { basename, dirname, join } from 'node:path';
 import { attempt } from '../../ocf/failure';
 import { readRecord, removeFile, syncDirectory, writeDurably, writeRecord } from './atomic-file';
-import { withFields } from './json';
+import { ifValid } from './json';
 import { readLocalFile } from './local-file';
-import { freeName, isThere } from './paths';
+import { entryExists, unusedPath } from './paths';
 
 /** The suffix of a local file while it is overridden. */
 const asideSuffix = '.xcatha-local';
@@ -46,13 +46,13 @@ export async function overrideFiles(
 ): Promise<string[]> {
   const record = overridesRecordPath(name, records);
   const puts = new Map(readOverrides(record).map((put) => [put.path, put]));
-  const inTheWay = files.filter(({ path }) => !puts.has(path) && isThere(asideOf(path)));
+  const inTheWay = files.filter(({ path }) => !puts.has(path) && entryExists(asideOf(path)));
   if (inTheWay.length > 0) return inTheWay.map(({ path }) => asideOf(path));
   for (const { path, text } of files) {
     const { digests, wasAbsent, directoryWasAbsent } = puts.get(path) ?? {
       digests: [],
-      wasAbsent: !isThere(path),
-      directoryWasAbsent: !isThere(dirname(path)),
+      wasAbsent: !entryExists(path),
+      directoryWasAbsent: !entryExists(dirname(path)),
     };
     puts.set(path, { path, digests: [...digests, await digestOf(text)], wasAbsent, directoryWasAbsent });
   }
@@ -76,13 +76,13 @@ function overrideFile({ path, text, mode }: FileOverride, wasAbsent: boolean): v
  * Restores the original files. An override that somebody has changed stays in place; the new paths of such originals are returned. Throws
  * system errors.
  */
-export async function restoreOwnFiles(name: string, records = recordDirectory): Promise<string[]> {
+export async function restoreOriginals(name: string, records = recordDirectory): Promise<string[]> {
   const record = overridesRecordPath(name, records);
   const changed: string[] = [];
   for (const put of readOverrides(record)) {
-    if ((await restoreOwnFile(put)) || !isThere(asideOf(put.path))) continue;
+    if ((await restoreOwnFile(put)) || !entryExists(asideOf(put.path))) continue;
     // Rename the original so that it does not block the next override.
-    const kept = freeName(join(dirname(put.path), `.${basename(put.path)}.xcatha-before`));
+    const kept = unusedPath(join(dirname(put.path), `.${basename(put.path)}.xcatha-before`));
     renameSync(asideOf(put.path), kept);
     changed.push(kept);
   }
@@ -95,8 +95,8 @@ export function makeOverridesPermanent(name: string, records = recordDirectory):
   const record = overridesRecordPath(name, records);
   const waiting: string[] = [];
   for (const { path } of readOverrides(record)) {
-    if (!isThere(asideOf(path))) continue;
-    const former = freeName(`${path}.xcatha-before`);
+    if (!entryExists(asideOf(path))) continue;
+    const former = unusedPath(`${path}.xcatha-before`);
     renameSync(asideOf(path), former);
     syncDirectory(dirname(path));
     waiting.push(former);
@@ -111,7 +111,7 @@ async function restoreOwnFile({ path, digests, wasAbsent, directoryWasAbsent }: 
   const now = readLocalFile(path);
   const isOurs = now === undefined || isSameFile(path, aside) || digests.includes(await digestOf(now));
   if (!isOurs) return false;
-  if (isThere(aside)) {
+  if (entryExists(aside)) {
     // rename(2) does nothing if both names are links to the same file, so the second name is removed explicitly.
     renameSync(aside, path);
     rmSync(aside, { force: true });
@@ -119,7 +119,7 @@ async function restoreOwnFile({ path, digests, wasAbsent, directoryWasAbsent }: 
     rmSync(path, { force: true });
     if (directoryWasAbsent) attempt(() => rmdirSync(dirname(path)), 'ENOTEMPTY', 'ENOENT');
   }
-  if (isThere(dirname(path))) syncDirectory(dirname(path));
+  if (entryExists(dirname(path))) syncDirectory(dirname(path));
   return true;
 }
 
@@ -131,7 +131,7 @@ function isSameFile(one: string, other: string): boolean {
 /** The path of the saved original. It is a hidden file, because `xcatconfig -k` removes everything that matches /root/.ssh/id_rsa*. */
 function asideOf(path: string): string {
   const former = `${path}${asideSuffix}`; // as versions before 0.1.0 named it
-  return isThere(former) ? former : join(dirname(path), `.${basename(path)}${asideSuffix}`);
+  return entryExists(former) ? former : join(dirname(path), `.${basename(path)}${asideSuffix}`);
 }
 
 async function digestOf(text: string): Promise<string> {
@@ -141,7 +141,7 @@ async function digestOf(text: string): Promise<string> {
 
 function readOverrides(record: string): readonly OverrideEntry[] {
   const isPut = (value: unknown) =>
-    withFields<OverrideEntry>(value, {
+    ifValid<OverrideEntry>(value, {
       path: 'string',
       digests: 'list',
       wasAbsent: 'boolean',

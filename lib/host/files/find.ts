@@ -1,12 +1,12 @@
 import { failureCause, run } from '../programs/run';
 import { literalPattern } from '../storage/submounts';
-import { archiveMs } from './archive';
+import { tarTimeoutMs } from './archive';
 
 /** Few enough for the kernel's limit on arguments. */
 const treesPerCall = 250;
 
 /** The arguments with which find leaves out these paths and all below them. Its tests follow. */
-export function pruning(paths: readonly string[]): string[] {
+export function pruneArguments(paths: readonly string[]): string[] {
   return paths.flatMap((path) => ['-path', literalPattern(path), '-prune', '-o']);
 }
 
@@ -21,8 +21,8 @@ export async function findPaths(
 ): Promise<string[]> {
   const found: string[][] = [];
   for (let at = 0; at < trees.length; at += treesPerCall) {
-    const args = [...trees.slice(at, at + treesPerCall), ...pruning(pruned), ...tests, '-print0'];
-    const result = await run('find', args, { timeoutMs: archiveMs, stop });
+    const args = [...trees.slice(at, at + treesPerCall), ...pruneArguments(pruned), ...tests, '-print0'];
+    const result = await run('find', args, { timeoutMs: tarTimeoutMs, stop });
     const errors = result.stderr.split('\n').filter((line) => line && !line.endsWith('No such file or directory'));
     if (result.code === undefined || errors.length > 0)
       throw new Error(`cannot list files: ${failureCause({ ...result, stdout: '' })}`);

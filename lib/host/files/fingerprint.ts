@@ -25,7 +25,7 @@ export interface Fingerprints {
 /** The digests of an earlier run, each with the stamp that its file had, and the matches of `Limits.words` in it. */
 export type KnownDigests = Readonly<Record<string, readonly [stamp: string, digest: string, ...words: string[]]>>;
 
-export interface Selection {
+export interface FileSelection {
   /** Files and directories, with wildcards. */
   readonly patterns: readonly string[];
   readonly isLeftOut: (path: string) => boolean;
@@ -48,13 +48,13 @@ export interface Limits {
 /** A link into these counts by its text. */
 const volatile = ['/proc', '/sys', '/dev', '/run'];
 /** Larger files count by mode and size. */
-export const contentMiB = 64;
-const contentBytes = contentMiB * 1024 * 1024;
+export const hashLimitMiB = 64;
+const contentBytes = hashLimitMiB * 1024 * 1024;
 /** A file's times advance in ticks of the kernel, so a second write within one tick would leave its stamp as it is. */
 const tickMs = 20;
 
 /** What changes with every write to a file, also with one that restores its modification time. */
-export function stampOf({ ino, size, ctimeMs }: Stats): string {
+export function changeStamp({ ino, size, ctimeMs }: Stats): string {
   return `${ino} ${size} ${ctimeMs}`;
 }
 
@@ -80,7 +80,7 @@ export class Fingerprinter {
     return createHmac('sha256', this.key).update(`${name}\0`).update(content).digest('base64url').slice(0, 8);
   }
 
-  list({ patterns, isLeftOut, keepsLink, essence }: Selection): Fingerprints {
+  list({ patterns, isLeftOut, keepsLink, essence }: FileSelection): Fingerprints {
     const { skipped, files: limit } = this.limits;
     const files: Record<string, Fingerprint> = {};
     const directories: Record<string, number> = {};
@@ -141,9 +141,9 @@ export class Fingerprinter {
   }
 
   /** Undefined if there is no time to read the file. */
-  private fileDigest(name: string, path: string, stats: Stats, essence: Selection['essence']): string | undefined {
+  private fileDigest(name: string, path: string, stats: Stats, essence: FileSelection['essence']): string | undefined {
     const id = essence ? `text:${name}` : name;
-    const stamp = stampOf(stats);
+    const stamp = changeStamp(stats);
     let known = this.digests[id] ?? this.known[id];
     if (known?.[0] === stamp) this.digests[id] = known;
     else {

@@ -20,7 +20,7 @@ type KindOf<V> = V extends string
 export type Fields<T> = { readonly [K in keyof T as undefined extends T[K] ? never : K]: KindOf<T[K]> };
 
 /** Returns a stored value if it has these fields, otherwise undefined. It may be damaged, or written by another version. */
-export function withFields<T>(value: unknown, fields: Fields<T>): T | undefined {
+export function ifValid<T>(value: unknown, fields: Fields<T>): T | undefined {
   if (kindOf(value) !== 'object') return undefined;
   const found = value as Readonly<Record<string, unknown>>;
   return Object.entries(fields).every(([name, kind]) => kindOf(found[name]) === kind) ? (value as T) : undefined;

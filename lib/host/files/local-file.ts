@@ -9,18 +9,18 @@ const wholeFileMiB = 256;
 const nullDevice = 0x103;
 
 /** @throws Error that names `what` if it is too large to be read whole. */
-export function requireSize(what: string, bytes: number, limitMiB = wholeFileMiB): void {
+export function checkSizeLimit(what: string, bytes: number, limitMiB = wholeFileMiB): void {
   if (bytes > limitMiB * 1024 * 1024) throw new Error(`${what} is larger than the limit of ${limitMiB} MiB`);
 }
 
-/** The content of a local file, or undefined when it is not there. Throws for a FIFO or device, as requireSize, and system errors. */
+/** The content of a local file, or undefined when it is not there. Throws for a FIFO or device, as checkSizeLimit, and system errors. */
 export function readLocalBytes(path: string): Buffer | undefined {
   const read = () => {
     const stats = statSync(path);
     // Reading these might never end.
     if (stats.isFIFO() || stats.isBlockDevice() || (stats.isCharacterDevice() && stats.rdev !== nullDevice))
       throw new Error(`${path} is a ${stats.isFIFO() ? 'FIFO' : 'device'}, not a regular file`);
-    requireSize(path, stats.size);
+    checkSizeLimit(path, stats.size);
     return readFileSync(path);
   };
   return attempt(read, 'ENOENT', 'ENOTDIR');
@@ -33,12 +33,12 @@ export function readLocalFile(path: string, encoding?: 'latin1'): string | undef
 }
 
 /** Lists a local directory. Returns an empty list if it does not exist. */
-export function namesIn(directory: string): string[] {
+export function listDir(directory: string): string[] {
   return existsSync(directory) ? readdirSync(directory) : [];
 }
 
 /** The paths in a local directory whose names match, sorted. By default, those that are not hidden. */
 export function filesIn(directory: string, names = /^[^.]/): string[] {
-  const matching = namesIn(directory).filter((name) => names.test(name));
+  const matching = listDir(directory).filter((name) => names.test(name));
   return matching.sort().map((name) => join(directory, name));
 }

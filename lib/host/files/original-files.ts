@@ -2,8 +2,8 @@ import { existsSync, lstatSync, mkdirSync, readFileSync, readlinkSync, renameSyn
 import { dirname, join } from 'node:path';
 import { runOk } from '../programs/run';
 import { readRecord, syncDirectory, writeRecord } from './atomic-file';
-import { withFields } from './json';
-import { isThere } from './paths';
+import { ifValid } from './json';
+import { entryExists } from './paths';
 
 const keptDirectory = '/var/lib/xcatha/kept';
 /** The index is written last, so its presence means that all copies are complete. */
@@ -23,7 +23,7 @@ interface Index {
  */
 export async function saveOriginalFiles(paths: readonly string[], directory = keptDirectory): Promise<void> {
   if (hasOriginalFiles(directory)) return;
-  const kept = paths.filter(isThere);
+  const kept = paths.filter(entryExists);
   for (const path of kept) {
     const copy = join(directory, path);
     mkdirSync(dirname(copy), { recursive: true, mode: 0o700 });
@@ -43,7 +43,7 @@ export function hasOriginalFiles(directory = keptDirectory): boolean {
 /** Returns the files that have been changed, created or deleted since the copies were saved. Throws system errors. */
 export function changedSinceSaved(directory = keptDirectory): string[] {
   const { kept, absent } = readIndex(directory);
-  return [...kept.filter((path) => !isSame(path, join(directory, path))), ...absent.filter(isThere)];
+  return [...kept.filter((path) => !isSame(path, join(directory, path))), ...absent.filter(entryExists)];
 }
 
 /**
@@ -53,7 +53,7 @@ export function changedSinceSaved(directory = keptDirectory): string[] {
 export async function restoreOriginalFiles(directory = keptDirectory): Promise<void> {
   const { kept } = readIndex(directory);
   for (const path of changedSinceSaved(directory)) {
-    if (!isThere(dirname(path))) continue;
+    if (!entryExists(dirname(path))) continue;
     if (kept.includes(path)) await putBack(join(directory, path), path);
     else rmSync(path, { force: true });
     syncDirectory(dirname(path));
@@ -88,7 +88,7 @@ function isSame(one: string, other: string): boolean {
 }
 
 function readIndex(directory: string): Index {
-  const whole = (value: unknown) => withFields<Index>(value, { kept: 'list', absent: 'list' });
+  const whole = (value: unknown) => ifValid<Index>(value, { kept: 'list', absent: 'list' });
   const advice = 'the backup copies are in the same directory, under their paths: copy them back, then delete it';
   return readRecord(join(directory, indexName), whole, advice) ?? { kept: [], absent: [] };
 }

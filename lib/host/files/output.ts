@@ -8,7 +8,7 @@ const pauseMs = 5;
  * Writes the whole text to a descriptor. It avoids process.stdout: opening Node's streams costs a monitor more than all its work, and they
  * silently lose output on a full disk. Throws system errors, including EPIPE.
  */
-export function writeOut(descriptor: number, text: string): void {
+export function writeFully(descriptor: number, text: string): void {
   for (let rest = Buffer.from(text); rest.length > 0; ) {
     try {
       rest = rest.subarray(writeSync(descriptor, rest));

@@ -66,7 +66,7 @@ export function realPath(
 }
 
 /** Whether a path leads into `skipped`. */
-export function isSkipped(path: string, skipped: readonly string[]): boolean {
+export function leadsIntoAny(path: string, skipped: readonly string[]): boolean {
   const links: string[] = [];
   return (attempt(() => realPath(path, '/', skipped, links) === undefined) ?? false) && links.length <= linkLimit;
 }

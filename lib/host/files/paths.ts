@@ -39,7 +39,7 @@ export function isBelow(path: string | undefined, directories: readonly string[]
 }
 
 /** Whether a path exists, even as a dangling link. */
-export function isThere(path: string): boolean {
+export function entryExists(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
@@ -49,15 +49,15 @@ export function linkTarget(path: string): string | undefined {
 }
 
 /** Returns the path if it is unused, otherwise the first unused one of PATH-2, PATH-3, ... */
-export function freeName(path: string): string {
+export function unusedPath(path: string): string {
   for (let number = 1; ; number++) {
     const name = number === 1 ? path : `${path}-${number}`;
-    if (!isThere(name)) return name;
+    if (!entryExists(name)) return name;
   }
 }
 
 /** The staging path in the shared directory for a complete copy that is about to replace `source`. */
-export function successorPath(source: string): string {
+export function stagingPath(source: string): string {
   return `${source}.xcatha-next`;
 }
 

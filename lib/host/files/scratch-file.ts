@@ -2,7 +2,7 @@ import { closeSync, fstatSync, ftruncateSync, mkdirSync, openSync, readSync, unl
 import { dirname, join } from 'node:path';
 import { attempt, errnoOf } from '../../ocf/failure';
 import { runStateDirectory } from '../run-state';
-import { requireSize } from './local-file';
+import { checkSizeLimit } from './local-file';
 import { decodeLossless } from './lossless-text';
 
 /**
@@ -43,11 +43,11 @@ function openNew(path: string): number {
   }
 }
 
-/** Reads an open file from its beginning, whatever its position. Throws system errors, and as requireSize. */
+/** Reads an open file from its beginning, whatever its position. Throws system errors, and as checkSizeLimit. */
 export function contentOf(file: number): string {
   const { size } = fstatSync(file);
   if (size === 0) return '';
-  requireSize('the answer from the storage', size);
+  checkSizeLimit('the answer from the storage', size);
   const buffer = Buffer.alloc(size);
   return decodeLossless(buffer.subarray(0, readSync(file, buffer, 0, buffer.length, 0)));
 }

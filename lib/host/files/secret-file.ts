@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withPathInErrors } from '../../ocf/failure';
 import { withPrivateDirectory } from '../run-state';
-import { isGarbled, readSmallFile, textLines } from './text-file';
+import { hasInvalidBytes, readSmallFile, textLines } from './text-file';
 
 /**
  * Runs `work` with the path of a temporary file that holds a secret, in memory and readable only by root. A file left by a killed process
@@ -24,7 +24,7 @@ export function readSecretLine(file: string): string {
   const { bytes, stats } = readSmallFile(file);
   if ((stats.mode & 0o077) !== 0) throw new Error(`${file} can be read by others: chmod 600 ${file}`);
   const [line = ''] = textLines(bytes.toString('utf8'));
-  if (isGarbled(line)) throw new Error(`${file} is not UTF-8 text: save it as UTF-8`);
+  if (hasInvalidBytes(line)) throw new Error(`${file} is not UTF-8 text: save it as UTF-8`);
   if (line.trim() === '') throw new Error(`${file} has nothing in its first line`);
   return line;
 }

@@ -4,35 +4,35 @@ import { absolutePathProblem } from './paths';
 // Checks JSON that comes from another node, field by field. Unknown fields pass, since a later release may add some.
 
 /** Returns the place of the first invalid value, such as `.peer.ip`, or '' for the value itself; undefined if all is valid. */
-export type Shape<T> = ((value: unknown) => string | undefined) & { readonly type?: T };
+export type Validator<T> = ((value: unknown) => string | undefined) & { readonly type?: T };
 
 /** The type of the values that have a shape, so that the fields of a message are declared once. */
-export type TypeOf<S extends Shape<unknown>> = Exclude<S['type'], undefined>;
+export type TypeOf<S extends Validator<unknown>> = Exclude<S['type'], undefined>;
 
-export function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
+export function passesValidation<T>(value: unknown, shape: Validator<T>): value is T {
   return shape(value) === undefined;
 }
 
 /** @throws Error that names the invalid field, but not its value. */
-export function requireShape<T>(value: unknown, shape: Shape<T>, what: string): T {
+export function requireValid<T>(value: unknown, shape: Validator<T>, what: string): T {
   const place = shape(value);
   if (place === undefined) return value as T;
   throw new Error(place === '' ? `${what} is invalid` : `${what} has an invalid field ${place.replace(/^\./, '')}`);
 }
 
-function satisfying<T>(isValid: (value: unknown) => boolean): Shape<T> {
+function satisfying<T>(isValid: (value: unknown) => boolean): Validator<T> {
   return (value) => (isValid(value) ? undefined : '');
 }
 
-function textThat(isValid: (text: string) => boolean): Shape<string> {
+function textThat(isValid: (text: string) => boolean): Validator<string> {
   return satisfying((value) => typeof value === 'string' && isValid(value));
 }
 
-export function matching(pattern: RegExp): Shape<string> {
+export function matching(pattern: RegExp): Validator<string> {
   return textThat((text) => pattern.test(text));
 }
 
-export function oneOf<const T>(values: readonly T[]): Shape<T> {
+export function oneOf<const T>(values: readonly T[]): Validator<T> {
   return satisfying((value) => values.includes(value as T));
 }
 
@@ -46,24 +46,26 @@ export const line = matching(/^[\t\P{Cc}]*$/u);
 export const word = matching(/^\w[\w.@:+-]*$/);
 export const hostName = matching(/^\w[\w.-]{0,252}$/);
 export const address = textThat((text) => familyOf(text) !== undefined);
-export const plainPath = textThat((text) => absolutePathProblem(text) === undefined);
+export const absolutePath = textThat((text) => absolutePathProblem(text) === undefined);
 
-export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
+export function optional<T>(shape: Validator<T>): Validator<T | undefined> {
   return (value) => (value === undefined ? undefined : shape(value));
 }
 
-export function listOf<T>(shape: Shape<T>): Shape<readonly T[]> {
+export function listOf<T>(shape: Validator<T>): Validator<readonly T[]> {
   return (value) => (Array.isArray(value) ? firstInvalid(value.map((item, at) => [`[${at}]`, shape(item)])) : '');
 }
 
 /** An object with any keys. */
-export function mapOf<T>(shape: Shape<T>): Shape<Record<string, T>> {
+export function mapOf<T>(shape: Validator<T>): Validator<Record<string, T>> {
   return (value) => (isObject(value) ? firstInvalid(Object.values(value).map((item) => ['.*', shape(item)])) : '');
 }
 
 /** An object with these fields. If T is given, the compiler asks for all of its fields, also the optional ones. */
-export function fields<T>(shapes: { readonly [K in keyof Required<T>]: Shape<T[K] | Absent<T, K>> }): Shape<Fields<T>> {
-  const named = Object.entries<Shape<unknown>>(shapes);
+export function fields<T>(
+  shapes: { readonly [K in keyof Required<T>]: Validator<T[K] | Absent<T, K>> },
+): Validator<Fields<T>> {
+  const named = Object.entries<Validator<unknown>>(shapes);
   return (value) =>
     isObject(value) ? firstInvalid(named.map(([name, shape]) => [`.${name}`, shape(value[name])])) : '';
 }

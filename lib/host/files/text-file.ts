@@ -56,7 +56,7 @@ export function decodeText(bytes: Buffer): string {
 }
 
 /** Whether a decoded text has bytes that were not UTF-8, or the NULs of UTF-16 without a BOM. */
-export function isGarbled(text: string): boolean {
+export function hasInvalidBytes(text: string): boolean {
   return /[\0\uFFFD]/.test(text);
 }
 

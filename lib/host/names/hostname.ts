@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 import { hostname as kernelHostname } from 'node:os';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { withFields } from '../files/json';
+import { ifValid } from '../files/json';
 import { readLocalFile } from '../files/local-file';
 import { withLockOrTimeout } from '../lock';
 import { isIPv4 } from '../network/ip-address';
 import { failureText, run } from '../programs/run';
-import { forget, recall, remember } from '../run-state';
+import { dropState, loadState, storeState } from '../run-state';
 import { staticHostname } from './static-hostname';
 
 const memory = 'hostname';
@@ -23,14 +23,14 @@ export function withNamesLock<T>(deadline: Deadline, work: () => Promise<T>): Pr
  * Returns the software that needs the host name to stay unchanged. DRBD looks up its configuration by it. LVM may use it as the system ID,
  * and then refuses volume groups that have another one (lvmsystemid(7)).
  */
-export function hostnameNeededBy(): 'DRBD' | 'LVM' | undefined {
+export function whatPinsHostname(): 'DRBD' | 'LVM' | undefined {
   if (existsSync('/proc/drbd')) return 'DRBD';
   return /^\s*system_id_source\s*=\s*"uname"/m.test(readLocalFile('/etc/lvm/lvm.conf') ?? '') ? 'LVM' : undefined;
 }
 
 /** Whether the host name must not change. */
-export function isHostnameFixed(): boolean {
-  return hostnameNeededBy() !== undefined;
+export function isHostnamePinned(): boolean {
+  return whatPinsHostname() !== undefined;
 }
 
 interface SavedHostname {
@@ -39,7 +39,7 @@ interface SavedHostname {
 }
 
 function savedHostname(): SavedHostname | undefined {
-  return withFields(recall(memory), { own: 'string', given: 'string' });
+  return ifValid(loadState(memory), { own: 'string', given: 'string' });
 }
 
 /** What is wrong with a text as a host name (RFC 1123). */
@@ -61,7 +61,7 @@ export async function setTemporaryHostname(name: string, deadline: Deadline): Pr
   const saved = savedHostname();
   const current = currentHostname();
   if (current === name) return;
-  remember(memory, { own: saved?.given === current ? saved.own : current, given: name } satisfies SavedHostname);
+  storeState(memory, { own: saved?.given === current ? saved.own : current, given: name } satisfies SavedHostname);
   await setHostname(name, deadline);
 }
 
@@ -87,7 +87,7 @@ export async function restoreHostname(
   try {
     if (borrowed && own && own !== current) await setHostname(own, deadline);
   } finally {
-    forget(memory);
+    dropState(memory);
   }
 }
 

@@ -6,14 +6,14 @@ export function withoutCr(line: string): string {
 }
 
 /** Tells whether a line is among these, whatever its line end. */
-export function among(lines: readonly string[]): (line: string) => boolean {
+export function lineMatcher(lines: readonly string[]): (line: string) => boolean {
   const set = new Set(lines.map(withoutCr));
   return (line) => set.has(withoutCr(line));
 }
 
 export function withoutLines(text: string, lines: readonly string[]): string {
   if (lines.length === 0) return text;
-  const goes = among(lines);
+  const goes = lineMatcher(lines);
   return text
     .split('\n')
     .filter((line) => !goes(line))
@@ -26,11 +26,7 @@ export function withLinesAppended(text: string, lines: readonly string[]): strin
 }
 
 /** Reinserts each line of `before` that is missing from the text and passes `comesBack`, after the line that used to precede it. */
-export function withLinesPutBack(
-  text: string,
-  before: readonly string[],
-  comesBack: (line: string) => boolean,
-): string {
+export function reinsertLines(text: string, before: readonly string[], comesBack: (line: string) => boolean): string {
   const withoutEnd = (all: readonly string[]) => (all.at(-1) === '' ? all.slice(0, -1) : all);
   const lines = withoutEnd(text.split('\n'));
   /** The positions of each line, in descending order. */

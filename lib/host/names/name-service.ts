@@ -3,7 +3,7 @@ import { encodingProblem, lineWords, textLines } from '../files/text-file';
 import { familyOf, sameIp } from '../network/ip-address';
 import { entriesOf, hostsFile, namesInLine, readHosts } from './hosts-file';
 import {
-  isGivenToResolved,
+  isResolvedUpstream,
   nameserversOf,
   replaceResolvedLink,
   resolvConfManager,
@@ -11,7 +11,14 @@ import {
   resolvFile,
   restoreResolvedLink,
 } from './resolver';
-import { editNameFile, linesInBlock, readNameFile, withBlockFirst, withLineReplaced, withoutBlock } from './text-block';
+import {
+  editLatin1File,
+  linesInBlock,
+  readLatin1File,
+  withBlockFirst,
+  withLineReplaced,
+  withoutBlock,
+} from './text-block';
 
 /**
  * An edit of a name service file that makes this node resolve names as the management node, and that can be detected and undone. The edits
@@ -38,7 +45,7 @@ export function nameSettings(ip: string, hostname: string | undefined, setNamese
   const first = firstNameserver(ip);
   const server =
     keeper === resolved
-      ? { ...first, present: (text: string) => first.present(text) || isGivenToResolved(ip) }
+      ? { ...first, present: (text: string) => first.present(text) || isResolvedUpstream(ip) }
       : { ...first, keeper };
   return [...hosts, server, filesBeforeDns()];
 }
@@ -85,15 +92,15 @@ function addingLine(line: string, present: NameSetting['present']): NameSetting[
 }
 
 /** Whether a setting is in place; one that cannot be read is not. */
-export function isInPlace(setting: NameSetting): boolean {
-  const text = attempt(() => readNameFile(setting.where));
+export function isApplied(setting: NameSetting): boolean {
+  const text = attempt(() => readLatin1File(setting.where));
   return text !== undefined && setting.present(text);
 }
 
 /** Describes a missing setting. */
 export function missingSettingText({ where, what, keeper }: NameSetting): string {
   if (keeper === undefined) {
-    const form = encodingProblem(attempt(() => readNameFile(where)) ?? '');
+    const form = encodingProblem(attempt(() => readLatin1File(where)) ?? '');
     return `${where} has lost ${what}${form === undefined ? '' : `; the file ${form}`}`;
   }
   return `${where}, managed by ${keeper}, must begin with ${what}; or set set_nameserver=false`;
@@ -111,13 +118,13 @@ export async function applyNameSettings(
   const left: string[] = [];
   for (const setting of settings) {
     const { where, what, keeper } = setting;
-    const isThere = isInPlace(setting);
+    const isThere = isApplied(setting);
     if (keeper !== undefined) {
       if (!isThere) left.push(missingSettingText(setting));
       continue;
     }
     // Files are edited even if the setting is present, because a crash may have left the lines of another address in them.
-    const problem = await makeEdit(setting, others).catch(messageOf);
+    const problem = await applySetting(setting, others).catch(messageOf);
     if (problem !== undefined) left.push(`${where} was not given ${what}: ${problem}`);
     else if (!isThere) done.push(`${where}: ${what}`);
   }
@@ -125,7 +132,7 @@ export async function applyNameSettings(
 }
 
 /** Applies an edit and keeps `others` in place. Throws system errors. */
-export async function makeEdit(edit: NameSetting, others: readonly NameSetting[] = []): Promise<void> {
+export async function applySetting(edit: NameSetting, others: readonly NameSetting[] = []): Promise<void> {
   await applyOnly([...others, edit], edit.where);
 }
 
@@ -133,7 +140,7 @@ export async function makeEdit(edit: NameSetting, others: readonly NameSetting[]
 async function applyOnly(settings: readonly NameSetting[], path: string): Promise<void> {
   const edits = settings.filter(({ where, keeper }) => where === path && keeper === undefined);
   if (path === resolvFile) (edits.length > 0 ? replaceResolvedLink : restoreResolvedLink)();
-  await editNameFile(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
+  await editLatin1File(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
 }
 
 /** The text of a name service file without the edits. */
@@ -152,14 +159,14 @@ export async function undoNameEdits(kept: readonly NameSetting[] = []): Promise<
 
 /** The host name of an address: the given one, else the first in /etc/hosts, in its short form. @throws Failure `no-hostname` (2). */
 export function hostnameOf(ip: string, given: string | undefined): string {
-  const name = given ?? ownNameOf(ip);
+  const name = given ?? shortNameOfAddress(ip);
   if (name) return name;
   const advice = 'add it there, set the parameter hostname, or set set_hostname=false';
   throw new Failure('no-hostname', `/etc/hosts has no name for ${ip}; ${advice}`);
 }
 
 /** The first name that /etc/hosts gives an address, in its short form. */
-export function ownNameOf(ip: string, hosts = readHosts()): string | undefined {
+export function shortNameOfAddress(ip: string, hosts = readHosts()): string | undefined {
   return namesOfAddress(hosts, ip)[0]?.split('.')[0];
 }
 
@@ -174,7 +181,7 @@ export function addressesOfName(text: string, name: string): string[] {
 }
 
 /** Returns another address of the same family that a hosts file gives the name. The resolver would return it too. */
-export function strayAddress(text: string, name: string, ip: string): string | undefined {
+export function otherAddressOfName(text: string, name: string, ip: string): string | undefined {
   return addressesOfName(text, name).find((address) => familyOf(address) === familyOf(ip) && !sameIp(address, ip));
 }
 
@@ -193,7 +200,7 @@ function addressesInLines(lines: readonly string[], hostname: string): string[] 
 
 /** Describes an encoding or line end of /etc/hosts that makes glibc miss entries. CRLF is harmless there. Throws system errors. */
 export function hostsEncodingProblem(): string | undefined {
-  const text = (readNameFile(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
+  const text = (readLatin1File(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
   // A BOM hides the entry on its line, even below one of our blocks.
   const [hiddenEntry] = /^\xEF\xBB\xBF[ \t]*[^\s#]/m.exec(text) ?? [];
   return encodingProblem(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
-import { putFile, removeDropIn } from '../files/atomic-file';
+import { removeDropIn, writeFileWithDirs } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { sameIp } from '../network/ip-address';
 import { runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
-import { belongsToResolved, isGivenToResolved, nameserversOf, resolved, resolvFile } from './resolver';
-import { readNameFile } from './text-block';
+import { isManagedByResolved, isResolvedUpstream, nameserversOf, resolved, resolvFile } from './resolver';
+import { readLatin1File } from './text-block';
 
 // systemd-resolved must not learn the virtual address. xcatconfig makes its stub the forwarder of named, so every query would circle between
 // the two. The host asks named directly instead, through /etc/resolv.conf. resolved takes the servers of that file for its own, unless its
@@ -16,21 +16,21 @@ const dropIn = '/run/systemd/resolved.conf.d/zz-xcatha.conf';
 const directories = ['/etc/systemd', '/run/systemd', '/usr/local/lib/systemd', '/usr/lib/systemd'];
 
 /** Call it before these addresses are added to /etc/resolv.conf. @throws Failure as runOk; system errors. */
-export async function hideFromResolved(virtual: readonly string[], deadline: Deadline): Promise<void> {
+export async function addResolvedDropIn(virtual: readonly string[], deadline: Deadline): Promise<void> {
   const isRunning = unitProcesses(resolved).length > 0;
-  if (!(isRunning || belongsToResolved()) || hasOwnServers()) return;
-  const listed = belongsToResolved() ? [] : nameserversOf(readNameFile(resolvFile) ?? '');
+  if (!(isRunning || isManagedByResolved()) || hasOwnServers()) return;
+  const listed = isManagedByResolved() ? [] : nameserversOf(readLatin1File(resolvFile) ?? '');
   const servers = listed.filter((server) => !virtual.some((ip) => sameIp(ip, server)));
-  await putFile(dropIn, `[Resolve]\nDNS=${servers.join(' ')}\n`);
+  await writeFileWithDirs(dropIn, `[Resolve]\nDNS=${servers.join(' ')}\n`);
   if (isRunning) await restartResolved([], deadline);
 }
 
-/** Undoes hideFromResolved. @throws Failure as runOk; system errors. */
-export async function releaseResolved(deadline: Deadline): Promise<void> {
+/** Undoes addResolvedDropIn. @throws Failure as runOk; system errors. */
+export async function removeResolvedDropIn(deadline: Deadline): Promise<void> {
   const wasHidden = existsSync(dropIn);
   removeDropIn(dropIn);
   // resolved never reads its own file, so then a restart would change nothing. A stop must not wait for it: the host may be shutting down.
-  if (wasHidden && !belongsToResolved()) await restartResolved(['--no-block'], deadline);
+  if (wasHidden && !isManagedByResolved()) await restartResolved(['--no-block'], deadline);
 }
 
 /** Whether the site's configuration keeps resolved from reading /etc/resolv.conf anyway. */
@@ -50,7 +50,7 @@ async function restartResolved(options: readonly string[], deadline: Deadline): 
 
 /** Removes an address that the start of an earlier release gave to resolved, and keeps the other servers. @throws Failure as runOk. */
 export async function removeResolvedServer(ip: string, deadline: Deadline): Promise<void> {
-  if (!isGivenToResolved(ip)) return;
+  if (!isResolvedUpstream(ip)) return;
   const limit = { deadline, timeoutMs: 5000 };
   for (const [nic, servers] of serversByLink((await runOk('resolvectl', ['dns'], limit)).stdout)) {
     const others = servers.filter((server) => server !== ip);

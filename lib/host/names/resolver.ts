@@ -2,10 +2,10 @@ import { readlinkSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { replaceEntry } from '../files/atomic-file';
+import { swapFileOrLink } from '../files/atomic-file';
 import { readTextFile, textLines } from '../files/text-file';
 import { run } from '../programs/run';
-import { linesInBlock, readNameFile, withBlockFirst } from './text-block';
+import { linesInBlock, readLatin1File, withBlockFirst } from './text-block';
 
 /** A program that writes resolv.conf, recognised by the target of the link or by the comment at the top of the file. */
 interface Writer {
@@ -59,29 +59,29 @@ const linkNote = '# this file is a copy, and will again be a link to ';
 export function replaceResolvedLink(): void {
   if (resolvConfManager() !== resolved) return;
   // The file is missing until resolved has started. Its comments would be wrong in the copy.
-  const settings = (readNameFile(resolvFile) ?? 'nameserver 127.0.0.53\n').replace(/^(#.*)?\n/gm, '');
+  const settings = (readLatin1File(resolvFile) ?? 'nameserver 127.0.0.53\n').replace(/^(#.*)?\n/gm, '');
   const text = withBlockFirst(settings, linkOwner, [linkNote + readlinkSync(resolvFile)]);
-  replaceEntry(resolvFile, { text: Buffer.from(text, 'latin1') });
+  swapFileOrLink(resolvFile, { text: Buffer.from(text, 'latin1') });
 }
 
 /** Undoes replaceResolvedLink. Throws system errors. */
 export function restoreResolvedLink(): void {
   const target = replacedLink();
-  if (target !== undefined) replaceEntry(resolvFile, { target });
+  if (target !== undefined) swapFileOrLink(resolvFile, { target });
 }
 
 function replacedLink(): string | undefined {
-  const lines = linesInBlock(attempt(() => readNameFile(resolvFile)) ?? '', linkOwner);
+  const lines = linesInBlock(attempt(() => readLatin1File(resolvFile)) ?? '', linkOwner);
   return lines.find((line) => line.startsWith(linkNote))?.slice(linkNote.length);
 }
 
 /** Whether /etc/resolv.conf is a link to systemd-resolved's file, or the copy that stands in for it. */
-export function belongsToResolved(): boolean {
+export function isManagedByResolved(): boolean {
   return resolvConfManager() === resolved || replacedLink() !== undefined;
 }
 
 /** Whether an earlier release has left the link in place, and made the address a server of systemd-resolved. Throws system errors. */
-export function isGivenToResolved(ip: string): boolean {
+export function isResolvedUpstream(ip: string): boolean {
   if (resolvConfManager() !== resolved) return false;
   return nameserversOf(readTextFile('/run/systemd/resolve/resolv.conf') ?? '').includes(ip);
 }

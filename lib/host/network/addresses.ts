@@ -3,11 +3,11 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { failureCause, failureText, run, runOk } from '../programs/run';
-import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
+import { interfaceSetting, linkState, splitAlias, withSysctlEnabled } from './interfaces';
 import { familyOf, hexDigits } from './ip-address';
 
 /** An address that an interface of this node holds. */
-export interface HeldAddress {
+export interface NicAddress {
   readonly nic: string;
   readonly ip: string;
   readonly prefix: number;
@@ -36,14 +36,14 @@ interface IpInfo {
 }
 
 /** All addresses of this node but the link-local ones of IPv6, also on interfaces that are down. @throws Failure as runOk. */
-export async function heldAddresses(deadline: Deadline): Promise<HeldAddress[]> {
+export async function nicAddresses(deadline: Deadline): Promise<NicAddress[]> {
   const answer = await runOk('ip', ['-j', 'address', 'show'], { deadline, timeoutMs: 5000 });
   return (JSON.parse(answer.stdout || '[]') as IpLink[]).flatMap((link) =>
     (link.addr_info ?? []).flatMap((info) => heldAddress(link.ifname, info)),
   );
 }
 
-function heldAddress(nic: string, info: IpInfo): HeldAddress[] {
+function heldAddress(nic: string, info: IpInfo): NicAddress[] {
   const { local: ip, prefixlen: prefix, family, label, secondary } = info;
   if (ip === undefined || prefix === undefined) return [];
   if (family === 'inet') return [{ nic, ip, prefix, label, secondary }];
@@ -56,7 +56,7 @@ const flagFailed = 0x08;
 const flagTentative = 0x40;
 
 /** Returns the interfaces that hold an IPv6 address, from /proc and without running a program. Throws system errors. */
-export function heldIpv6(ip: string): HeldAddress[] {
+export function findLocalIpv6(ip: string): NicAddress[] {
   const digits = hexDigits(ip);
   const lines = (readLocalFile('/proc/net/if_inet6') ?? '').split('\n').map((line) => line.trim().split(/\s+/));
   return lines.flatMap(([address, , prefix = '', , flagDigits = '', nic = '']) => {
@@ -68,21 +68,21 @@ export function heldIpv6(ip: string): HeldAddress[] {
 }
 
 /** Where an address is, as text. */
-export function placesText(places: readonly HeldAddress[]): string {
+export function addressesText(places: readonly NicAddress[]): string {
   return places.map(({ ip, prefix, nic }) => `${ip}/${prefix} is on ${nic}`).join(' and ');
 }
 
 /**
  * Whether the address is on exactly one interface that is up, with this `nic` and `prefix` if given. Runs no program. False does not prove
- * absence, because networkInterfaces() omits interfaces without link; use heldAddresses for that.
+ * absence, because networkInterfaces() omits interfaces without link; use nicAddresses for that.
  */
-export function isHeldAndUp(ip: string, nic: string | undefined, prefix: number | undefined): boolean {
+export function isOnActiveInterface(ip: string, nic: string | undefined, prefix: number | undefined): boolean {
   const [place, ...others] = familyOf(ip) === 6 ? upPlaces6(ip) : upPlaces4(ip);
   if (!place || others.length > 0) return false;
   return (nic === undefined || place.nic === nic) && (prefix === undefined || place.prefix === prefix);
 }
 
-function upPlaces4(ip: string): Pick<HeldAddress, 'nic' | 'prefix'>[] {
+function upPlaces4(ip: string): Pick<NicAddress, 'nic' | 'prefix'>[] {
   return Object.entries(networkInterfaces()).flatMap(([name, infos]) =>
     (infos ?? [])
       .filter((info) => info.address === ip)
@@ -91,8 +91,8 @@ function upPlaces4(ip: string): Pick<HeldAddress, 'nic' | 'prefix'>[] {
 }
 
 /** Reads /proc, because networkInterfaces() does not report a failed duplicate address detection. */
-function upPlaces6(ip: string): HeldAddress[] {
-  return heldIpv6(ip).filter(({ nic, detection }) => detection !== 'failed' && linkState(nic) === 'up');
+function upPlaces6(ip: string): NicAddress[] {
+  return findLocalIpv6(ip).filter(({ nic, detection }) => detection !== 'failed' && linkState(nic) === 'up');
 }
 
 /**
@@ -100,7 +100,7 @@ function upPlaces6(ip: string): HeldAddress[] {
  * address of a network anyway, and an IPv6 address is added as deprecated. `detect` enables IPv6 duplicate address detection.
  * @throws Failure `vip-add`.
  */
-export async function addAddress(address: HeldAddress, deadline: Deadline, detect = true): Promise<void> {
+export async function addAddress(address: NicAddress, deadline: Deadline, detect = true): Promise<void> {
   const { nic, ip, prefix, label } = address;
   const isIpv6 = familyOf(ip) === 6;
   const words = isIpv6
@@ -118,12 +118,12 @@ export async function addAddress(address: HeldAddress, deadline: Deadline, detec
  * Removes only this address; the caller verifies that it is gone. Without promote_secondaries, removing the primary IPv4 address of a
  * network would remove all its secondaries, which may include the node's own. Returns the error of `ip`, if any.
  */
-export async function removeAddress(address: HeldAddress, deadline: Deadline): Promise<string | undefined> {
+export async function removeAddress(address: NicAddress, deadline: Deadline): Promise<string | undefined> {
   const { nic, ip, prefix, secondary } = address;
   const words = ['address', 'delete', `${ip}/${prefix}`, 'dev', nic];
   const remove = () => run('ip', words, { deadline, timeoutMs: 5000 });
   const result = await (secondary || familyOf(ip) === 6
     ? remove()
-    : withSettingOn(4, nic, 'promote_secondaries', remove));
+    : withSysctlEnabled(4, nic, 'promote_secondaries', remove));
   return result.code === 0 ? undefined : failureCause(result);
 }

@@ -1,27 +1,27 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { addAddress, type HeldAddress, heldIpv6, placesText, removeAddress } from './addresses';
-import { interfaceSetting, linkState, splitAlias, withSettingOn } from './interfaces';
+import { addAddress, addressesText, findLocalIpv6, type NicAddress, removeAddress } from './addresses';
+import { interfaceSetting, linkState, splitAlias, withSysctlEnabled } from './interfaces';
 import { familyOf, hostPartProblem, prefixLength } from './ip-address';
 import { otherHostAnswering } from './neighbours';
-import { ownAddressBeside } from './virtual-address';
+import { hostIpInSubnet } from './virtual-address';
 
 /**
  * Determines the interface, prefix and label of a virtual address. Values that were not given come from the connected network that contains
  * the address. `nicText` is a kernel interface name, or an alias such as eth0:0.
  * @throws Failure `nic-absent` (5), `no-network` or `no-host-address` (2).
  */
-export function addressPlacement(
+export function resolveInterface(
   ip: string,
   nicText: string | undefined,
   netmask: string | undefined,
-  held: readonly HeldAddress[],
-): HeldAddress {
+  held: readonly NicAddress[],
+): NicAddress {
   const asked = nicText === undefined ? undefined : splitAlias(nicText);
   if (asked && linkState(asked.nic) === 'absent') {
     throw new Failure('nic-absent', `there is no interface ${asked.nic} on this node`);
   }
-  const network = ownAddressBeside({ ip, nic: asked?.nic }, held);
+  const network = hostIpInSubnet({ ip, nic: asked?.nic }, held);
   const nic = asked?.nic ?? network?.nic;
   const prefix = netmask === undefined ? network?.prefix : prefixLength(netmask);
   if (nic === undefined || prefix === undefined) {
@@ -42,8 +42,8 @@ export function addressPlacement(
  * @throws Failure `vip-elsewhere`, `vip-taken`, `vip-tentative`, `vip-add`.
  */
 export async function claimAddress(
-  address: HeldAddress,
-  held: readonly HeldAddress[],
+  address: NicAddress,
+  held: readonly NicAddress[],
   conflictCheck: boolean,
   deadline: Deadline,
 ): Promise<boolean> {
@@ -62,19 +62,22 @@ export async function claimAddress(
 }
 
 /** Returns the address if this node already holds it. @throws Failure `vip-elsewhere` if it has another interface or prefix. */
-function inItsPlace({ ip, nic, prefix }: HeldAddress, held: readonly HeldAddress[]): HeldAddress | undefined {
+function inItsPlace({ ip, nic, prefix }: NicAddress, held: readonly NicAddress[]): NicAddress | undefined {
   const there = held.filter((candidate) => candidate.ip === ip);
   const elsewhere = there.filter((candidate) => candidate.nic !== nic || candidate.prefix !== prefix);
   if (elsewhere.length === 0) return there[0];
-  throw new Failure('vip-elsewhere', `${placesText(elsewhere)}, expected only /${prefix} on ${nic}; remove it there`);
+  throw new Failure(
+    'vip-elsewhere',
+    `${addressesText(elsewhere)}, expected only /${prefix} on ${nic}; remove it there`,
+  );
 }
 
 /** Uses the kernel's duplicate address detection where possible, and has the kernel announce the address afterwards. */
-async function claimIpv6(address: HeldAddress, conflictCheck: boolean, deadline: Deadline): Promise<void> {
+async function claimIpv6(address: NicAddress, conflictCheck: boolean, deadline: Deadline): Promise<void> {
   const { nic } = address;
   const detect = conflictCheck && detectsDuplicates(nic) && linkState(nic) === 'up';
   if (conflictCheck && !detect) await refuseTaken(address, deadline);
-  await withSettingOn(6, nic, 'ndisc_notify', async () => {
+  await withSysctlEnabled(6, nic, 'ndisc_notify', async () => {
     await addAddress(address, deadline, detect);
     await settle(address, deadline);
   });
@@ -87,10 +90,10 @@ function detectsDuplicates(nic: string): boolean {
 }
 
 /** Waits until an IPv6 address has passed duplicate address detection, and removes it if it does not pass. */
-async function settle(address: HeldAddress, deadline: Deadline): Promise<void> {
+async function settle(address: NicAddress, deadline: Deadline): Promise<void> {
   const { ip, nic } = address;
   if (familyOf(ip) === 4 || linkState(nic) !== 'up') return;
-  const detection = () => heldIpv6(ip).find((place) => place.nic === nic)?.detection;
+  const detection = () => findLocalIpv6(ip).find((place) => place.nic === nic)?.detection;
   await waitUntil(() => detection() !== 'tentative', deadline.reserving(3000), 50);
   const end = detection();
   if (end === undefined) return;
@@ -99,12 +102,12 @@ async function settle(address: HeldAddress, deadline: Deadline): Promise<void> {
   throw new Failure('vip-tentative', `${ip} stays tentative on ${nic}: duplicate address detection does not end`);
 }
 
-async function refuseTaken(address: HeldAddress, deadline: Deadline): Promise<void> {
+async function refuseTaken(address: NicAddress, deadline: Deadline): Promise<void> {
   const other = await otherHostAnswering(address.ip, address.nic, deadline);
   if (other !== undefined) throw taken(address, other);
 }
 
-function taken({ ip, nic }: HeldAddress, other = 'unknown'): Failure {
+function taken({ ip, nic }: NicAddress, other = 'unknown'): Failure {
   const who = other === 'unknown' ? 'another host' : `the host with hardware address ${other}`;
   return new Failure('vip-taken', `${who} answers for ${ip} on ${nic}; is another management node alive?`);
 }

@@ -48,7 +48,7 @@ export function acceptedCount(): number {
 }
 
 /** The well-formed connections whose local address this node holds now. */
-export function atOwnAddresses(connections: readonly TcpConnection[]): TcpConnection[] {
+export function localConnections(connections: readonly TcpConnection[]): TcpConnection[] {
   const own = ownAddresses();
   return connections.filter((connection) => {
     const [, local = '', remote = ''] = /^(\S+):\d{1,5} (\S+):\d{1,5}$/.exec(connection) ?? [];

@@ -35,7 +35,7 @@ export function askTimeServer(server: Endpoint, limitMs: number): Promise<boolea
 }
 
 /** The address from which xcatd acknowledges a flow control request; undefined if it does not. */
-export async function flowControlSource(server: Endpoint, limitMs: number): Promise<string | undefined> {
+export async function flowControlReplyIp(server: Endpoint, limitMs: number): Promise<string | undefined> {
   let source: string | undefined;
   const isReply = (reply: Buffer, sender: Endpoint): boolean => {
     if (reply.includes('resourcerequest')) source = sender.address;

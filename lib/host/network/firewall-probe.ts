@@ -44,7 +44,7 @@ export async function sendProbes(address: string, ports: readonly Port[], deadli
 }
 
 /** Begins to note the probes that are sent to the address `own`. Does nothing without nft. @throws Failure as runOk. */
-export function expectProbes(
+export function startRecordingProbes(
   addresses: Readonly<Record<keyof typeof ttls, string>>,
   deadline: Deadline,
 ): Promise<void> {
@@ -65,7 +65,7 @@ export function expectProbes(
 }
 
 /** Never throws. */
-export function stopExpectingProbes(deadline: Deadline): Promise<void> {
+export function stopRecordingProbes(deadline: Deadline): Promise<void> {
   return removeTable(table, deadline).catch(() => undefined);
 }
 
@@ -73,7 +73,7 @@ export function stopExpectingProbes(deadline: Deadline): Promise<void> {
 export async function blockedPorts<P extends Port>(ports: readonly P[], deadline: Deadline): Promise<P[]> {
   const result = await run('nft', ['--json', 'list', 'table', ...table.split(' ')], { deadline, timeoutMs: limitMs });
   if (result.code !== 0) throw new Error(failureCause(result));
-  return blockedIn(result.stdout, ports);
+  return parseBlockedPorts(result.stdout, ports);
 }
 
 interface Listing {
@@ -81,7 +81,7 @@ interface Listing {
 }
 
 /** Like blockedPorts, from nft's JSON listing of the table. */
-export function blockedIn<P extends Port>(json: string, ports: readonly P[]): P[] {
+export function parseBlockedPorts<P extends Port>(json: string, ports: readonly P[]): P[] {
   const listing = jsonValue(json) as Listing | undefined;
   if (!listing) throw new Error('nft prints no JSON');
   const hasArrived = (kind: keyof typeof ttls, { protocol, port }: Port) =>

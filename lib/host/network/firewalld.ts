@@ -1,7 +1,7 @@
 import type { Deadline } from '../../ocf/deadline';
 import { run, runOk } from '../programs/run';
 import { shellWord } from '../programs/shell-word';
-import type { HeldAddress } from './addresses';
+import type { NicAddress } from './addresses';
 import { familyOf, prefixLength, sameNetwork } from './ip-address';
 import type { Port } from './sockets';
 
@@ -20,7 +20,7 @@ interface FirewalldVerdict<P extends Port> {
   readonly commands: readonly string[];
 }
 
-type Network = Pick<HeldAddress, 'nic' | 'ip' | 'prefix'>;
+type Network = Pick<NicAddress, 'nic' | 'ip' | 'prefix'>;
 
 /** Judges these ports for the hosts in the network of an address. @throws Failure as runOk. */
 export async function askFirewalld<P extends Port>(

@@ -69,7 +69,7 @@ export function interfaceSetting(family: IpFamily, nic: string, name: string): s
 }
 
 /** Runs `work` with a sysctl of an interface set to 1. If the sysctl is missing or read-only, as in a container, `work` runs without it. */
-export async function withSettingOn<T>(
+export async function withSysctlEnabled<T>(
   family: IpFamily,
   nic: string,
   name: string,

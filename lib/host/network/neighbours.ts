@@ -2,7 +2,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { type CommandResult, run } from '../programs/run';
 import { startInBackground } from '../programs/self';
-import { type HeldAddress, isHeldAndUp } from './addresses';
+import { isOnActiveInterface, type NicAddress } from './addresses';
 import { ownHardwareAddresses } from './interfaces';
 import { familyOf } from './ip-address';
 
@@ -73,7 +73,7 @@ export async function answersPing(ip: string): Promise<boolean | undefined> {
 }
 
 /** Whether any of the addresses answers ping within a second. True if ping is not installed. */
-export async function anyAnswersPing(addresses: readonly string[]): Promise<boolean> {
+export async function isAnyPingable(addresses: readonly string[]): Promise<boolean> {
   const pings = addresses.map(async (ip) => {
     if ((await answersPing(ip)) === false) throw new Error(`${ip} does not answer`);
   });
@@ -85,16 +85,22 @@ function limits(deadline: Deadline): { deadline: Deadline; timeoutMs: number } {
 }
 
 /** Starts a background process that announces the address `count` times. Throws system errors if it cannot be started. */
-export async function announceInBackground(address: HeldAddress, count: number, intervalMs: number): Promise<void> {
+export async function startAddressAnnouncer(address: NicAddress, count: number, intervalMs: number): Promise<void> {
   if (count === 0) return;
   const words = [address.ip, String(address.prefix), address.nic, String(count), String(intervalMs)];
   await startInBackground(['announce', ...words]);
 }
 
-/** The background process of announceInBackground. It stops early if the address is removed, since another node may have it by then. */
-export async function announce([ip = '', prefix = '', nic = '', count, intervalMs]: readonly string[]): Promise<void> {
+/** The background process of startAddressAnnouncer. It stops early if the address is removed, since another node may have it by then. */
+export async function announcerMain([
+  ip = '',
+  prefix = '',
+  nic = '',
+  count,
+  intervalMs,
+]: readonly string[]): Promise<void> {
   const senders: Promise<unknown>[] = [];
-  for (let sent = 0; sent < Number(count) && isHeldAndUp(ip, nic, undefined); sent++) {
+  for (let sent = 0; sent < Number(count) && isOnActiveInterface(ip, nic, undefined); sent++) {
     // Some switches learn from the request form only, some from the reply form.
     const form = sent % 2 === 0 ? '-U' : '-A';
     const arping = () => run('arping', [form, '-c', '1', '-w', '1', '-I', nic, ip], { timeoutMs: 2000 });
@@ -120,7 +126,7 @@ async function advertise(ip: string, prefix: string, nic: string): Promise<void>
  * Resets all TCP connections at a local address, so that both ends notice at once. Returns how many were reset and how many are left. A
  * kernel without CONFIG_INET_DIAG_DESTROY leaves all of them.
  */
-export async function cutConnections(ip: string, deadline: Deadline): Promise<{ cut: number; left: number }> {
+export async function resetTcpConnections(ip: string, deadline: Deadline): Promise<{ cut: number; left: number }> {
   const source = familyOf(ip) === 6 ? `[${ip}]` : ip;
   const count = async (...words: string[]) => {
     const { stdout } = await run('ss', ['-H', '-n', '-t', ...words, 'src', source], { deadline, timeoutMs: 5000 });

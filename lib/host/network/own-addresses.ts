@@ -1,6 +1,6 @@
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 
-/** The addresses of this node's interfaces that have a link. Unlike heldAddresses, this runs no program. */
+/** The addresses of this node's interfaces that have a link. Unlike nicAddresses, this runs no program. */
 export function ownAddressDetails(): NetworkInterfaceInfo[] {
   return Object.values(networkInterfaces()).flatMap((nic) => nic ?? []);
 }

@@ -46,7 +46,7 @@ export function listeningPorts(known: readonly Listener[] = []): ListeningPorts 
 }
 
 /** The process that listens on a port; undefined when none does, or the kernel itself. */
-export function whoListens(protocol: Protocol, port: number): number | undefined {
+export function listenerPid(protocol: Protocol, port: number): number | undefined {
   const sockets = socketsOf(protocol).filter((socket) => socket.port === port);
   return holderOf(sockets, allProcesses());
 }
@@ -57,7 +57,7 @@ function holderOf(sockets: readonly Socket[], pids: readonly number[]): number |
 }
 
 /** Which of these processes listen on which ports. */
-export function listenersAmong(pids: readonly number[]): Listener[] {
+export function listenersOfPids(pids: readonly number[]): Listener[] {
   const sockets = new Map([...socketsOf('tcp'), ...socketsOf('udp')].map((socket) => [socket.inode, socket]));
   return pids.flatMap((pid) =>
     openFiles(pid).flatMap(({ fd, target }) => {

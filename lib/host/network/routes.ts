@@ -48,17 +48,17 @@ export function routeFinder<T extends Pick<Route, 'to'>>(routes: readonly T[]): 
 
 /** The key of a network begins with the keys of all networks that contain it. */
 function keyOf(network: string): string {
-  const bits = bitsOf(addressOf(network));
+  const bits = bitsOf(withoutPrefix(network));
   return `${bits.length}:${bits.slice(0, prefixOf(network))}`;
 }
 
 /** Whether a network contains another one, or an address. */
-export function contains(network: string, inner: string): boolean {
+export function networkContains(network: string, inner: string): boolean {
   const prefix = prefixOf(network);
-  return prefix <= prefixOf(inner) && sameNetwork(addressOf(network), addressOf(inner), prefix);
+  return prefix <= prefixOf(inner) && sameNetwork(withoutPrefix(network), withoutPrefix(inner), prefix);
 }
 
-export function addressOf(network: string): string {
+export function withoutPrefix(network: string): string {
   return network.replace(/\/.*/, '');
 }
 

@@ -1,4 +1,4 @@
-import type { HeldAddress } from './addresses';
+import type { NicAddress } from './addresses';
 import { canonicalIp, type Network, prefixLength, sameNetwork } from './ip-address';
 
 /** An address that moves with the management node. Without `prefix` and `nic`, each node takes those of its own address in that network. */
@@ -19,13 +19,13 @@ export function virtualAddressIn<Address extends VirtualAddress>(
 }
 
 /** This node's own address in the network of a virtual address, on its interface if it has one. */
-export function ownAddressBeside({ ip, nic }: VirtualAddress, own: readonly HeldAddress[]): HeldAddress | undefined {
+export function hostIpInSubnet({ ip, nic }: VirtualAddress, own: readonly NicAddress[]): NicAddress | undefined {
   return own.find(
     (other) => other.ip !== ip && other.nic === (nic ?? other.nic) && sameNetwork(other.ip, ip, other.prefix),
   );
 }
 
-export const virtualAddressForm = 'ADDRESS[/PREFIX],INTERFACE[,NAME]';
+export const virtualAddressSyntax = 'ADDRESS[/PREFIX],INTERFACE[,NAME]';
 
 export function addressFields(text: string) {
   const [address = '', nic, hostname, ...surplus] = text.split(',').map((field) => field.trim());
@@ -33,7 +33,7 @@ export function addressFields(text: string) {
   return { ip, netmask, nic, hostname, hasSurplus: surplus.length + slashes.length > 0 };
 }
 
-/** Reads a valid text in `virtualAddressForm`. */
+/** Reads a valid text in `virtualAddressSyntax`. */
 export function readVirtualAddress(text: string): VirtualAddress {
   const { ip, netmask, nic, hostname } = addressFields(text);
   return { ip: canonicalIp(ip), prefix: netmask === undefined ? undefined : prefixLength(netmask), nic, hostname };

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
-import { namesIn, readLocalFile } from '../files/local-file';
+import { listDir, readLocalFile } from '../files/local-file';
 import { linkTarget } from '../files/paths';
 import { isInstalled, runOk } from '../programs/run';
 import { hasUnitFile } from '../programs/unit-files';
@@ -16,7 +16,7 @@ import { nfsSetting } from './settings';
 export type ClientRecord = string;
 
 /** A client that never reclaims anything, so that the grace period lasts its full time. */
-export const absentClient: ClientRecord = Buffer.from('xcatha: wait for NFSv3 locks').toString('hex');
+export const placeholderClient: ClientRecord = Buffer.from('xcatha: wait for NFSv3 locks').toString('hex');
 
 const limitMs = 15_000;
 
@@ -67,7 +67,7 @@ export async function readClientRecords(deadline: Deadline): Promise<ClientRecor
   const [tracker, file] = [clientTracker(), clientRecordsFile()];
   if (tracker === undefined || !existsSync(file)) return [];
   const { stdout } = await runOk('perl', ['-e', reading, tracker, file], { deadline, timeoutMs: limitMs });
-  const records = stdout.split('\n').filter((record) => record !== '' && record !== absentClient);
+  const records = stdout.split('\n').filter((record) => record !== '' && record !== placeholderClient);
   const ids = new Set(records.map((record) => record.split(':')[0]));
   return [...records, ...unrecordedClients().filter((id) => !ids.has(id))];
 }
@@ -78,7 +78,7 @@ export async function readClientRecords(deadline: Deadline): Promise<ClientRecor
  */
 export function unrecordedClients(): ClientRecord[] {
   const directory = '/proc/fs/nfsd/clients';
-  return namesIn(directory).flatMap((entry) => {
+  return listDir(directory).flatMap((entry) => {
     const info = attempt(() => readLocalFile(join(directory, entry, 'info'), 'latin1')) ?? '';
     const name = /^name: "(.*)"$/m.exec(info)?.[1];
     if (name === undefined || !/^minor version: 0$/m.test(info) || /^status: (?!confirmed)/m.test(info)) return [];

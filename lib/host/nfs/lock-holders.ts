@@ -57,7 +57,7 @@ export function forgetLockHolders(): void {
  * Called at boot before sm-notify runs, so that it announces the restart under this host's own name. Under the management node's name,
  * clients would try to reclaim from a server that has not restarted, be refused, and lose their locks. Throws system errors.
  */
-export async function announceUnderOwnName(): Promise<void> {
+export async function notifyAsOwnHostname(): Promise<void> {
   for (const file of ['sm', 'sm.bak'].flatMap((name) => filesIn(join(statdDirectory(), name)))) {
     const text = readLocalFile(file) ?? '';
     const renamed = text.replace(/ \S+$/gm, ` ${hostname()}`);

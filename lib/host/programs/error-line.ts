@@ -9,7 +9,7 @@ export interface OutputLine {
 }
 
 /** The lines that best explain a failure, as one line without secrets. */
-export interface Explanation {
+export interface ErrorSummary {
   readonly text: string;
   /** False if no line looked like an error, and `text` is only the last thing that the program said. */
   readonly isError: boolean;
@@ -55,7 +55,7 @@ const maxLineLength = 240;
  * explains more. Returns one line without secrets; empty if there is nothing to quote.
  */
 export function errorLine(...outputs: readonly string[]): string {
-  return explain(...outputs.map(outputLines)).text;
+  return summarizeErrors(...outputs.map(outputLines)).text;
 }
 
 /** Splits output into lines, without colours and without the statement that MariaDB's client repeats between rows of dashes. */
@@ -68,7 +68,7 @@ export function outputLines(output: string): OutputLine[] {
  * Like errorLine, for lines from any source. Of several errors the first and the last are quoted: usually the first is the cause, but
  * a daemon may also log an error that it survives before the one that ends it.
  */
-export function explain(...sources: readonly (readonly OutputLine[])[]): Explanation {
+export function summarizeErrors(...sources: readonly (readonly OutputLine[])[]): ErrorSummary {
   let best: { rank: number; texts: string[] } = { rank: Rank.noise, texts: [] };
   for (const lines of sources.map(rankLines)) {
     const rank = lines.reduce((highest, line) => Math.max(highest, line.rank), 0);

@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { isBelow } from '../files/paths';
-import { forget, recall, remember } from '../run-state';
+import { dropState, loadState, storeState } from '../run-state';
 import { openFiles } from './processes';
 import { run } from './run';
 import { unitProcesses } from './unit-processes';
@@ -35,7 +35,7 @@ export async function pauseLoggers(paths: readonly string[], deadline: Deadline)
   const units = loggersUsing(paths);
   if (units.length === 0) return;
   const sockets = (await systemctl(['is-active', socket], deadline)) ? [socket] : [];
-  remember(pausedMemory, [...new Set([...paused(), ...sockets, ...units])]);
+  storeState(pausedMemory, [...new Set([...paused(), ...sockets, ...units])]);
   if (sockets.length > 0) await systemctl(['stop', '--no-block', socket], deadline);
   for (const unit of units) await stopUnit(unit, deadline.within(3 * limitMs), limitMs).catch(() => undefined);
 }
@@ -47,11 +47,11 @@ export async function resumeLoggers(deadline: Deadline): Promise<void> {
   await systemctl(['reset-failed', ...units], deadline);
   // Debian's rsyslog requires the socket, which does not start where rsyslog runs without being enabled.
   await systemctl(['start', '--no-block', '--job-mode=ignore-requirements', ...units], deadline);
-  forget(pausedMemory);
+  dropState(pausedMemory);
 }
 
 function paused(): string[] {
-  const units = recall(pausedMemory);
+  const units = loadState(pausedMemory);
   return Array.isArray(units) ? units : [];
 }
 

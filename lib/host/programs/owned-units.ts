@@ -1,9 +1,9 @@
 import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { putFile, removeFile, replaceFile } from '../files/atomic-file';
-import { jsonValue, withFields } from '../files/json';
-import { namesIn, readLocalFile } from '../files/local-file';
+import { removeFile, replaceFile, writeFileWithDirs } from '../files/atomic-file';
+import { ifValid, jsonValue } from '../files/json';
+import { listDir, readLocalFile } from '../files/local-file';
 import { stallTimeoutMs } from '../standstill';
 import { run, runOk } from './run';
 import { ownDropIns } from './unit-definition';
@@ -12,7 +12,7 @@ import { hasUnitFile } from './unit-files';
 const runtimeDirectory = '/run/systemd/system';
 
 /** pacemaker.service is ordered after this target of the resource-agents package, which systemd stops only at shutdown. */
-export const stopOrderTarget = 'resource-agents-deps.target';
+export const agentDepsTarget = 'resource-agents-deps.target';
 
 /** While the cluster owns a unit, systemd restarts it only if its settings say so (xcatd's own unit has Restart=on-failure). */
 const noRestart = 'Restart=no';
@@ -23,8 +23,8 @@ const noRestart = 'Restart=no';
  * wait only at shutdown (shutdown.ts).
  */
 function dropInText(settings: readonly string[]): string {
-  const order = hasUnitFile(stopOrderTarget)
-    ? [`Wants=${stopOrderTarget}`, `Before=${stopOrderTarget}`]
+  const order = hasUnitFile(agentDepsTarget)
+    ? [`Wants=${agentDepsTarget}`, `Before=${agentDepsTarget}`]
     : ['Before=pacemaker.service'];
   return `${['[Unit]', ...order, '[Service]', noRestart, ...settings].join('\n')}\n`;
 }
@@ -49,9 +49,9 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   const toWrite = wanted.filter((one) => !isUpToDate(one));
   for (const { unit, text, obsolete } of toWrite) {
     if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
-    await putFile(dropInFile(unit), text);
+    await writeFileWithDirs(dropInFile(unit), text);
   }
-  const known = withFields<Readonly<Record<string, string>>>(jsonValue(readLocalFile(loadedUnitsFile)), {}) ?? {};
+  const known = ifValid<Readonly<Record<string, string>>>(jsonValue(readLocalFile(loadedUnitsFile)), {}) ?? {};
   const unread = wanted.filter(({ unit, text }) => known[unit] !== text);
   if (toWrite.length === 0 && unread.length === 0) return;
   const names = unread.map(({ unit }) => unit);
@@ -77,7 +77,7 @@ export function hasOutdatedDropIns(known: readonly OwnedUnit[]): boolean {
 }
 
 function currentUnits(known: readonly OwnedUnit[]): OwnedUnit[] {
-  return ownedUnitsNow().map((unit) => {
+  return clusterManagedUnits().map((unit) => {
     const lines = (readLocalFile(dropInFile(unit)) ?? '').trimEnd().split('\n');
     return known.find((one) => one.unit === unit) ?? { unit, settings: lines.slice(lines.indexOf(noRestart) + 1) };
   });
@@ -98,8 +98,8 @@ export async function releaseUnits(units: readonly string[], deadline: Deadline,
 }
 
 /** The units that the cluster controls now. */
-export function ownedUnitsNow(): string[] {
-  const names = namesIn(runtimeDirectory);
+export function clusterManagedUnits(): string[] {
+  const names = listDir(runtimeDirectory);
   const units = names.flatMap((name) => /^(.+)\.service\.d$/.exec(name)?.[1] ?? []);
   return units.filter((unit) => existsSync(dropInFile(unit)));
 }
@@ -107,7 +107,7 @@ export function ownedUnitsNow(): string[] {
 /** Adds permanent [Service] settings to a unit. Returns the path of the drop-in. @throws Failure as runOk; system errors. */
 export async function configureUnit(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
   const file = permanentFile(unit);
-  await putFile(file, permanentText(settings));
+  await writeFileWithDirs(file, permanentText(settings));
   await reloadUnits(deadline);
   return file;
 }

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { attempt } from '../../ocf/failure';
-import { withFields } from '../files/json';
+import { ifValid } from '../files/json';
 import { isBelow } from '../files/paths';
 
 /** A process as /proc shows it. */
@@ -12,7 +12,7 @@ export interface ProcessIdentity {
 
 /** Validates a stored process identity. */
 export function asIdentity(value: unknown): ProcessIdentity | undefined {
-  return withFields(value, { pid: 'number', startTime: 'string' });
+  return ifValid(value, { pid: 'number', startTime: 'string' });
 }
 
 /** The command line of a process, its words joined by blanks; empty for one that is gone or a kernel thread. */
@@ -26,7 +26,7 @@ export function programName(pid: number): string {
 }
 
 /** Returns the identity of a PID, or undefined if the process is gone or a zombie. */
-export function identify(pid: number): ProcessIdentity | undefined {
+export function identityOf(pid: number): ProcessIdentity | undefined {
   const fields = statFields(pid);
   if (!fields || fields[0] === 'Z' || fields[0] === 'X') return undefined;
   return { pid, startTime: fields[19] ?? '' };
@@ -38,20 +38,20 @@ export function isSuspended(pid: number): boolean {
 }
 
 /** Whether a thread of a process is in one of these states: R runs or waits for a processor, and D waits for I/O. */
-export function hasThreadIn(pid: number, ...states: readonly ('R' | 'D')[]): boolean {
+export function anyThreadIs(pid: number, ...states: readonly ('R' | 'D')[]): boolean {
   return namesIn(`${pid}/task`).some((thread) =>
     states.some((one) => one === statFields(`${pid}/task/${thread}`)?.[0]),
   );
 }
 
 /** A number that grows whenever a process computes, reads or writes: the sum of its processor time and its counters of I/O. */
-export function workDone(pid: number): number {
+export function cpuAndIo(pid: number): number {
   const counters = [...(statFields(pid)?.slice(11, 13) ?? []), ...(procText(`${pid}/io`).match(/\d+/g) ?? [])];
   return counters.reduce((sum, counter) => sum + Number(counter), 0);
 }
 
 /** How often the main thread of a process has gone to sleep. */
-export function sleepCount(pid: number): number {
+export function voluntarySwitches(pid: number): number {
   return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(procText(`${pid}/status`))?.[1] ?? 0);
 }
 
@@ -73,7 +73,7 @@ export function parentOf(pid: number): number | undefined {
 }
 
 /** Leaves out the processes whose parent is in the list too. */
-export function withoutChildren(pids: readonly number[]): number[] {
+export function topLevelPids(pids: readonly number[]): number[] {
   return pids.filter((pid) => !pids.includes(parentOf(pid) ?? 0));
 }
 
@@ -102,7 +102,7 @@ const ticksPerSecond = 100;
 
 /** When a process began, in seconds after boot; undefined when it is gone. */
 export function processStartTime(pid: number): number | undefined {
-  const identity = identify(pid);
+  const identity = identityOf(pid);
   return identity && Number(identity.startTime) / ticksPerSecond;
 }
 
@@ -122,8 +122,8 @@ export function openFileTarget(pid: number, fd: string): string | undefined {
 }
 
 /** Whether the identified process still runs. */
-export function stillRuns(known: ProcessIdentity): boolean {
-  return identify(known.pid)?.startTime === known.startTime;
+export function isAlive(known: ProcessIdentity): boolean {
+  return identityOf(known.pid)?.startTime === known.startTime;
 }
 
 /**
@@ -140,7 +140,7 @@ function isOwn(pid: number): boolean {
 }
 
 /** Returns the processes whose working directory is in one of these directories. It reads only /proc, so hung storage cannot block it. */
-export function processesBelow(directories: readonly string[]): number[] {
+export function processesWithCwdIn(directories: readonly string[]): number[] {
   return allProcesses().filter((pid) => isBelow(procLink(`${pid}/cwd`), directories));
 }
 

@@ -4,10 +4,10 @@ import type { Readable } from 'node:stream';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
-import { endStandstill, patientAction } from '../standstill';
+import { clearStall, runningStartOrStop } from '../standstill';
 import { waitingFor } from '../waiting';
 import { errorLine } from './error-line';
-import { identify, killProcess } from './processes';
+import { identityOf, killProcess } from './processes';
 import { shellWord } from './shell-word';
 
 /** How a command ended. Output is complete unless it timed out; the final newline is taken off. */
@@ -126,12 +126,13 @@ export async function run(program: string, args: readonly string[], options: Run
   const isLate = async (by = deadline) => (await waitingFor(command, () => ended(by?.limit(timeoutMs)))) === 'late';
   let timedOut = await isLate();
   // A start or a stop does not give up on a program that the disk or the processor holds up.
-  const action = patientAction();
+  const action = runningStartOrStop();
   if (timedOut && action) {
-    const { areHeldUp } = await import('../storage/stuck-child.js');
+    const { areWaitingForIoOrCpu } = await import('../storage/stuck-child.js');
     const [subject, patience] = [`program+${child.pid}`, deadline ?? action.deadline];
-    while (timedOut && !patience.passed() && areHeldUp(subject, [child.pid ?? 0])) timedOut = await isLate(patience);
-    endStandstill(subject);
+    while (timedOut && !patience.passed() && areWaitingForIoOrCpu(subject, [child.pid ?? 0]))
+      timedOut = await isLate(patience);
+    clearStall(subject);
   }
   stop?.removeEventListener('abort', end);
   if (timedOut) kill('SIGKILL');
@@ -149,7 +150,7 @@ export async function run(program: string, args: readonly string[], options: Run
     timedOut,
     missing: refusal === 'ENOENT',
     refusal,
-    survivor: !result && child.pid !== undefined && identify(child.pid) ? child.pid : undefined,
+    survivor: !result && child.pid !== undefined && identityOf(child.pid) ? child.pid : undefined,
   };
 }
 

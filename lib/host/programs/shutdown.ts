@@ -1,6 +1,6 @@
 import { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
-import { ownedUnitsNow, stopOrderTarget } from './owned-units';
+import { agentDepsTarget, clusterManagedUnits } from './owned-units';
 import { run } from './run';
 
 const pollMs = 1000;
@@ -39,7 +39,7 @@ async function unitsWaitForPacemaker(): Promise<boolean> {
     return { unit, type, state };
   });
   if (!jobs.some(({ unit, type }) => unit === 'pacemaker.service' && type !== 'start')) return false;
-  const ordered = [stopOrderTarget, ...ownedUnitsNow().map((unit) => `${unit}.service`)];
+  const ordered = [agentDepsTarget, ...clusterManagedUnits().map((unit) => `${unit}.service`)];
   const waiting = jobs.filter(({ state }) => state === 'waiting');
   return waiting.some(({ unit, type }) => ordered.includes(unit) || (type === 'start' && unit.endsWith('.service')));
 }

@@ -98,7 +98,7 @@ function parseUnit(text: string) {
  * Whether the files of `unit` have a dependency that starts `target`. systemd cannot tell that where a link adds the same dependency.
  * Throws system errors.
  */
-export function declaresStart(unit: GraphUnit, target: GraphUnit): boolean {
+export function wantsOrRequires(unit: GraphUnit, target: GraphUnit): boolean {
   const text = unit.files.map((file) => readLocalFile(file)).join('\n');
   const lines = text.replaceAll('\\\n', ' ').match(new RegExp(`^\\s*(${starting.join('|')})\\s*=.*`, 'gm')) ?? [];
   return lines.some((line) => line.split(/[\s=]+/).some((word) => target.names.includes(word)));

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { attempt } from '../../ocf/failure';
-import { namesIn } from '../files/local-file';
+import { listDir } from '../files/local-file';
 import { unitDirectories } from './unit-files';
 
 // The symbolic links that enable units.
@@ -25,10 +25,10 @@ const configuredDirectories = ['/etc/systemd/system', '/run/systemd/system'];
 /** All links in the unit directories, except masks and the links that they hide. Throws system errors. */
 export function unitLinks(): UnitLink[] {
   const links = unitDirectories.flatMap((directory) =>
-    namesIn(directory).flatMap((entry) => {
+    listDir(directory).flatMap((entry) => {
       const wantedBy = /^(.+)\.(wants|requires|upholds)$/.exec(entry)?.[1];
       const place = join(directory, entry);
-      const paths = wantedBy === undefined ? [place] : namesIn(place).map((name) => join(place, name));
+      const paths = wantedBy === undefined ? [place] : listDir(place).map((name) => join(place, name));
       const isConfigured = configuredDirectories.includes(directory);
       return paths.flatMap((path) => {
         const target = attempt(() => readlinkSync(path), 'EINVAL', 'ENOENT');

@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { redact } from '../../ocf/secrets';
-import { explain, type OutputLine, outputLines } from './error-line';
+import { type OutputLine, outputLines, summarizeErrors } from './error-line';
 import { run } from './run';
 
 /** Lines that systemd logs for any unit that fails or ends, whatever the cause. Most others of that kind have the priority "info". */
@@ -66,12 +66,12 @@ export function journalError(journal: readonly JournalLine[], logFile = ''): str
   const survived = lines.findLastIndex(({ text, byManager }) =>
     byManager ? kill !== undefined && text.startsWith('Started ') : ownTftpFailed.test(text),
   );
-  const own = explain(
+  const own = summarizeErrors(
     lines.slice(survived + 1).filter(({ byManager }) => !byManager),
     outputLines(logFile),
   );
   if (own.isError) return kill === undefined ? own.text : `${kill}; ${own.text}`;
-  const notable = manager.filter((line) => !line.isRoutine || explain([line]).isError);
+  const notable = manager.filter((line) => !line.isRoutine || summarizeErrors([line]).isError);
   const ending = notable.find(({ text }) => !commonplace.test(text))?.text;
   const result = notable.at(-1) ?? manager.findLast(({ text }) => !afterEnd.test(text));
   return [ending, own.text].filter(Boolean).join('; ') || (result?.text ?? '');

@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { unitName } from './unit-files';
-import { bootTarget, declaresStart, type GraphUnit, loadUnitGraph, templateName, type UnitGraph } from './unit-graph';
+import { bootTarget, type GraphUnit, loadUnitGraph, templateName, type UnitGraph, wantsOrRequires } from './unit-graph';
 import { type UnitLink, unitLinks } from './unit-links';
 
 // Finds what can start a service outside the cluster's control, at boot or on demand.
 
-export type Starters = Readonly<ReturnType<typeof startersOfService>>;
+export type UnitActivators = Readonly<ReturnType<typeof startersOfService>>;
 
 /** The units of this node. */
 export interface LocalUnits extends UnitGraph {
@@ -19,11 +19,11 @@ export async function readLocalUnits(services: readonly string[], deadline: Dead
 }
 
 /** The starters of those `services` that are installed. They, and the `controlled` services, are left to the cluster. */
-export function startersOf(
+export function activatorsOf(
   local: LocalUnits,
   services: readonly string[],
   controlled: readonly string[] = [],
-): Starters[] {
+): UnitActivators[] {
   const members = [...services, ...controlled].flatMap((name) => local.units.get(unitName(name)) ?? []);
   return services.flatMap((name) => {
     const service = local.units.get(unitName(name));
@@ -97,7 +97,7 @@ function lastingDependency(unit: GraphUnit, target: GraphUnit, local: LocalUnits
   const packaged = links.find((link) => !link.isConfigured && !isRunlevelLink(link, target));
   if (packaged) return `the link ${packaged.path}`;
   const runsInstances = unit.accepts && templateName(unit.id) === templateName(target.id);
-  const isLasting = links.length === 0 || unit.triggers.includes(target.id) || declaresStart(unit, target);
+  const isLasting = links.length === 0 || unit.triggers.includes(target.id) || wantsOrRequires(unit, target);
   return runsInstances || (unit.starts.includes(target.id) && isLasting) ? unit.id : undefined;
 }
 

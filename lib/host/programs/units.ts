@@ -1,9 +1,9 @@
 import { type Deadline, pollUntil, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
-import { filesIn, namesIn } from '../files/local-file';
-import { endStandstill, patientAction, stallTimeoutMs } from '../standstill';
-import { areHeldUp, hasStorageStalled } from '../storage/stuck-child';
+import { filesIn, listDir } from '../files/local-file';
+import { clearStall, runningStartOrStop, stallTimeoutMs } from '../standstill';
+import { areWaitingForIoOrCpu, hasStorageStalled } from '../storage/stuck-child';
 import { hasEnded } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';
 import { installedUnit, type Trigger, unitName } from './unit-files';
@@ -12,7 +12,7 @@ import { unitEnded, unitProcesses } from './unit-processes';
 
 /** A start or a stop waits for a slow systemd, unless dead storage may be blocking it. */
 function systemctl(words: readonly string[], deadline: Deadline, limitMs?: number): Promise<CommandResult> {
-  const timeoutMs = limitMs ?? (patientAction() && !hasStorageStalled() ? stallTimeoutMs() : 5000);
+  const timeoutMs = limitMs ?? (runningStartOrStop() && !hasStorageStalled() ? stallTimeoutMs() : 5000);
   return run('systemctl', words, { deadline, timeoutMs });
 }
 
@@ -62,10 +62,10 @@ const pauseSeconds = 3;
  * Returns the units that may be running again in a moment: systemd is stopping, starting or restarting them, they were just stopped
  * cleanly, or their state has changed after `since` (in seconds after boot).
  */
-export async function changingUnits(units: readonly string[], since: number, deadline: Deadline): Promise<string[]> {
+export async function unitsWithJobs(units: readonly string[], since: number, deadline: Deadline): Promise<string[]> {
   if (units.length === 0) return [];
   const states = (await unitStates(units, deadline)) ?? [];
-  return units.filter((_unit, index) => isChanging(states[index] ?? '', since, uptimeSeconds()));
+  return units.filter((_unit, index) => isUnitInTransition(states[index] ?? '', since, uptimeSeconds()));
 }
 
 /** Returns the `systemctl show` output of each unit, or undefined if systemd does not answer in time. */
@@ -83,8 +83,8 @@ export async function unitActivity(units: readonly string[], since: number, dead
   if (!states) return { isChanging: !deadline.passed(), isStopped: false, hasCrashed: false, restarts: 0 };
   const isRetry = (state: string) => /^ActiveState=activating$/m.test(state) && /^NRestarts=[1-9]/m.test(state);
   return {
-    /** As for changingUnits. Also true if systemd is too busy to say. */
-    isChanging: states.some((state) => isChanging(state, since, uptimeSeconds())),
+    /** As for unitsWithJobs. Also true if systemd is too busy to say. */
+    isChanging: states.some((state) => isUnitInTransition(state, since, uptimeSeconds())),
     /** It was stopped cleanly. */
     isStopped: states.some((state) => /^ActiveState=inactive$/m.test(state)),
     /** It has failed, or it is systemd that restarts it. */
@@ -111,8 +111,8 @@ export async function resetUnits(units: readonly string[], deadline: Deadline): 
   for (const verb of ['stop', 'reset-failed']) await systemctl([verb, ...units.map(unitName)], deadline);
 }
 
-/** The test of changingUnits for one unit, from its `systemctl show` output. `since` and `now` are in seconds after boot. */
-export function isChanging(state: string, since: number, now: number): boolean {
+/** The test of unitsWithJobs for one unit, from its `systemctl show` output. `since` and `now` are in seconds after boot. */
+export function isUnitInTransition(state: string, since: number, now: number): boolean {
   if (/^Job=[1-9]/m.test(state) || /^ActiveState=(activating|deactivating|reloading)$/m.test(state)) return true;
   const changed = Number(/^StateChangeTimestampMonotonic=(\d+)$/m.exec(state)?.[1] ?? 0) / 1e6;
   return changed > since || (/^ActiveState=inactive$/m.test(state) && now - changed < pauseSeconds);
@@ -122,16 +122,16 @@ export function isChanging(state: string, since: number, now: number): boolean {
  * Gives a unit more time to meet a condition, as long as it is held up by the disk or the processor: `ms` again after each time that it is.
  * Gives up when the unit or the storage has stood still for `stall_timeout`. Returns whether the condition holds.
  */
-export async function waitWhileHeldUp(
+export async function waitWhileUnitIsBusy(
   unit: string,
   condition: () => boolean,
   ms: number,
   deadline: Deadline,
 ): Promise<boolean> {
   const subject = `unit+${unit}`;
-  while (!condition() && !deadline.passed() && areHeldUp(subject, unitProcesses(unit)))
+  while (!condition() && !deadline.passed() && areWaitingForIoOrCpu(subject, unitProcesses(unit)))
     await waitUntil(condition, deadline.within(ms));
-  if (condition()) endStandstill(subject);
+  if (condition()) clearStall(subject);
   return condition();
 }
 
@@ -149,7 +149,7 @@ export async function stopUnit(unit: string, deadline: Deadline, politeMs: numbe
   const ask = () => askToStop([...sockets, unitName(unit)], deadline, politeMs);
   // A unit in auto-restart has no process but would be started again: so systemd is told to stop it even when nothing runs.
   const { code, timedOut } = await ask();
-  await waitWhileHeldUp(unit, () => unitEnded(unit), politeMs, deadline.reserving(killingMs));
+  await waitWhileUnitIsBusy(unit, () => unitEnded(unit), politeMs, deadline.reserving(killingMs));
   if (hurry && !unitEnded(unit)) {
     const waitMs = Math.min(15_000, deadline.remaining() / 2);
     await systemctl(['kill', '-s', hurry, '--kill-who=main', `${unit}.service`], deadline);
@@ -205,7 +205,7 @@ export async function killUnit(unit: string, deadline: Deadline): Promise<void> 
   // Reserve some time for reporting the remaining processes.
   const [hasGone, patience] = [() => unitEnded(unit), deadline.reserving(500)];
   await waitUntil(hasGone, patience.within(lastWaitMs));
-  if (await waitWhileHeldUp(unit, hasGone, lastWaitMs, patience)) return;
+  if (await waitWhileUnitIsBusy(unit, hasGone, lastWaitMs, patience)) return;
   const pids = unitProcesses(unit)
     .filter((pid) => !hasEnded(pid))
     .join(', ');
@@ -259,8 +259,8 @@ function bootLinks(): ReadonlySet<string> {
   const targets = directories.flatMap((directory) => filesIn(directory, /\.(wants|requires)$/));
   // The last two: SUSE.
   const runlevels = ['/etc/rcS.d', '/etc/rc3.d', '/etc/rc5.d', '/etc/init.d/rc3.d', '/etc/init.d/rc5.d'];
-  const scripts = runlevels.flatMap(namesIn).filter((name) => /^S\d\d/.test(name));
-  return new Set([...targets.flatMap(namesIn), ...scripts.map((name) => `${name.slice(3)}.service`)]);
+  const scripts = runlevels.flatMap(listDir).filter((name) => /^S\d\d/.test(name));
+  return new Set([...targets.flatMap(listDir), ...scripts.map((name) => `${name.slice(3)}.service`)]);
 }
 
 /** Lets units start at boot again, where they are still installed. @throws Failure as runOk. */

@@ -26,7 +26,7 @@ export function writersOf(paths: readonly string[]): Writer[] {
 }
 
 /** This process, those that have started it, and those that read their output from a pipe, such as tee. All end only after it. */
-export function callers(): Set<number> {
+export function callerPids(): Set<number> {
   const found = new Set(ancestors());
   const inputs = allProcesses().map((pid) => ({ pid, input: openFileTarget(pid, '0') }));
   for (const caller of found) {
@@ -37,7 +37,7 @@ export function callers(): Set<number> {
 }
 
 /** Whether the name of a writer's place now leads elsewhere, because something was mounted over it. */
-export function isOnCoveredSide({ pid, link, place }: Writer): boolean {
+export function isHiddenByMount({ pid, link, place }: Writer): boolean {
   const [held, named] = [`/proc/${pid}/${link}`, place].map((path) => attempt(() => statSync(path)));
   return held !== undefined && held.nlink > 0 && (held.dev !== named?.dev || held.ino !== named.ino);
 }

@@ -11,23 +11,23 @@ import {
 import { dirname, resolve } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
-import { freeName, isBelow, isThere, linkTarget } from '../files/paths';
+import { entryExists, isBelow, linkTarget, unusedPath } from '../files/paths';
 import { processesUsing } from '../programs/processes';
 import { failureText } from '../programs/run';
-import { type AttachMode, type Attachment, asidePath, attachmentState, isBound, newerPath } from './attachment';
-import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, pathBehindLinks, readMounts } from './mounts';
-import { noteChildStandstill, rememberStuckChild, stuckChild } from './stuck-child';
+import { type AttachMode, attachmentState, isBound, newerCopyPath, originalPath, type SharedPath } from './attachment';
+import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, readMounts, resolveSymlinks } from './mounts';
+import { recordChildStall, rememberStuckChild, stuckChild } from './stuck-child';
 import { isPseudo, mountsBelow, mountText, outermost, pseudoMountsBelow } from './submounts';
 import {
   endProcessesUsing,
-  imageOf,
+  type Logger,
+  loopBackingFile,
   makePrivate,
-  outlast,
   processNamesText,
-  runPatiently,
-  type Say,
+  runMountCommand,
   unmountAll,
-  unmountCopies,
+  unmountInNamespaces,
+  waitThroughPause,
 } from './unmounting';
 
 // Attaching and detaching paths. What a monitor needs, their state, is in attachment.ts.
@@ -37,10 +37,10 @@ import {
  * shared directory, and only the mode shows that a directory has replaced a link.
  */
 export function withMountDetails(
-  attachments: readonly Attachment[],
+  attachments: readonly SharedPath[],
   by: AttachMode,
-  before: readonly Attachment[] = [],
-): Attachment[] {
+  before: readonly SharedPath[] = [],
+): SharedPath[] {
   const mounts = readMounts();
   return attachments.map((attachment) => {
     const { path, source } = attachment;
@@ -59,7 +59,7 @@ export function withMountDetails(
 }
 
 function storageMountedBelow(mounts: readonly Mount[], source: string): string[] {
-  const below = mountsBelow(mounts, pathBehindLinks(mounts, source));
+  const below = mountsBelow(mounts, resolveSymlinks(mounts, source));
   return below.filter((mount) => !isPseudo(mount)).map(({ mountPoint }) => mountPoint);
 }
 
@@ -67,17 +67,17 @@ function storageMountedBelow(mounts: readonly Mount[], source: string): string[]
  * Returns the mounts that others have made below an attached path, and that a detach unmounts. With a link they are below the source; with
  * a bind mount they usually appear in both places. For a path that is not attached, returns the pseudo file systems below it.
  */
-export function strayMounts(attachment: Attachment, mounts = readMounts()): Mount[] {
+export function strayMounts(attachment: SharedPath, mounts = readMounts()): Mount[] {
   const { path, source, siteMounts = [] } = attachment;
   if (attachmentState(attachment, mounts) !== 'attached') return pseudoMountsBelow(path, mounts);
-  const places = [...(isBound(mounts, attachment) ? [path] : []), pathBehindLinks(mounts, source)];
+  const places = [...(isBound(mounts, attachment) ? [path] : []), resolveSymlinks(mounts, source)];
   const below = places.flatMap((place) => mountsBelow(mounts, place));
   return below.filter(({ mountPoint }) => !siteMounts.includes(mountPoint));
 }
 
 /** Describes the stray mounts for messages: only the top of each tree, under its local path. */
-export function strayMountTexts(attachment: Attachment, mounts = readMounts()): string[] {
-  const source = pathBehindLinks(mounts, attachment.source);
+export function strayMountTexts(attachment: SharedPath, mounts = readMounts()): string[] {
+  const source = resolveSymlinks(mounts, attachment.source);
   const local = (text: string) => (text.startsWith(`${source}/`) ? attachment.path + text.slice(source.length) : text);
   return [...new Set(outermost(strayMounts(attachment, mounts)).map(mountText).map(local))];
 }
@@ -86,7 +86,7 @@ export function strayMountTexts(attachment: Attachment, mounts = readMounts()): 
  * Checks that a path can be attached, before anything is changed. A bind mount can cover a local file system, which many sites have for
  * /install. @throws Failure `path-foreign` or `path-mounted`, with the path and the remedy.
  */
-export function checkAttachable(attachment: Attachment, mode: AttachMode): void {
+export function checkPathCanBeShared(attachment: SharedPath, mode: AttachMode): void {
   const { path, by = mode } = attachment;
   const state = attachmentState(attachment);
   if (state === 'attached') return;
@@ -102,24 +102,24 @@ export function checkAttachable(attachment: Attachment, mode: AttachMode): void 
 }
 
 /** Makes a path show its shared directory. Works from any state that an interrupted attach or detach has left. Throws system errors. */
-export async function attach(
-  attachment: Attachment,
+export async function attachPath(
+  attachment: SharedPath,
   mode: AttachMode,
   deadline: Deadline,
-  say: Say = () => undefined,
+  say: Logger = () => undefined,
 ): Promise<void> {
   if (attachmentState(attachment) === 'attached') return;
   const { path, source, isFile, by = mode } = attachment;
   if (by === 'bind') {
     makeDirectory(isFile ? dirname(path) : path);
-    if (isFile && !isThere(path)) writeFileSync(path, '', { mode: 0o600 });
+    if (isFile && !entryExists(path)) writeFileSync(path, '', { mode: 0o600 });
     if (mountAt(readMounts(), path)) await leavePeerGroup(path, deadline);
-    const result = await runPatiently(['mount', '--bind', source, path], deadline);
+    const result = await runMountCommand(['mount', '--bind', source, path], deadline);
     if (result.code !== 0) throw new Failure('bind', `cannot attach ${path}: ${failureText(result)}`);
   } else {
     makeDirectory(dirname(path));
     clearPath(path, say);
-    if (isThere(path)) putAside(path);
+    if (entryExists(path)) putAside(path);
     symlinkSync(source, path);
   }
 }
@@ -129,28 +129,28 @@ export async function attach(
  * made shared again, so that our unmount reaches services that have their own mount namespace.
  */
 async function leavePeerGroup(path: string, deadline: Deadline): Promise<void> {
-  for (const kind of ['--make-private', '--make-shared']) await runPatiently(['mount', kind, path], deadline);
+  for (const kind of ['--make-private', '--make-shared']) await runMountCommand(['mount', kind, path], deadline);
 }
 
 /**
  * If the local original is already set aside, anything at the path itself is newer, and is renamed to keep it. An empty directory, such as
  * a package upgrade leaves, is removed.
  */
-function clearPath(path: string, say: Say): void {
-  if (!isThere(path) || !isThere(asidePath(path))) return;
+function clearPath(path: string, say: Logger): void {
+  if (!entryExists(path) || !entryExists(originalPath(path))) return;
   if (linkTarget(path) !== undefined || mountAt(readMounts(), path)) return;
   if (lstatSync(path).isDirectory() && readdirSync(path).length === 0) {
     rmdirSync(path);
     return;
   }
-  const kept = freeName(newerPath(path));
+  const kept = unusedPath(newerCopyPath(path));
   renameSync(path, kept);
-  say(`${path} had newer content than ${asidePath(path)}, which is not in the shared data: it is kept in ${kept}`);
+  say(`${path} had newer content than ${originalPath(path)}, which is not in the shared data: it is kept in ${kept}`);
 }
 
 function putAside(path: string): void {
   try {
-    renameSync(path, asidePath(path));
+    renameSync(path, originalPath(path));
   } catch (error) {
     // An overlay whose lower layer holds the directory, as on hosts that run from an image.
     if (errnoOf(error) !== 'EXDEV') throw error;
@@ -163,28 +163,32 @@ function putAside(path: string): void {
  * alone. Needs neither the shared storage nor free space.
  * @throws Failure `path-busy` if the shared directory is still mounted there.
  */
-export async function detach(attachment: Attachment, deadline: Deadline, say: Say = () => undefined): Promise<void> {
+export async function detachPath(
+  attachment: SharedPath,
+  deadline: Deadline,
+  say: Logger = () => undefined,
+): Promise<void> {
   const { path, source, by } = attachment;
   // After this wait, a child that is still stuck shows that the storage hangs, and does not merely pause.
   const hasAnsweredOrStalled = () => {
     const child = stuckChild(path);
-    return !child || noteChildStandstill(path, child.pid).isTooLong;
+    return !child || recordChildStall(path, child.pid).isTooLong;
   };
-  await outlast(hasAnsweredOrStalled, deadline);
+  await waitThroughPause(hasAnsweredOrStalled, deadline);
   await unmountStrays(attachment, deadline, say);
   await unmountImages(attachment, deadline, say);
   if (isBound(readMounts(), attachment)) await unmount(attachment, deadline, say);
   if (linkTarget(path) === source) unlinkSync(path);
   else if (by === 'symlink') clearPath(path, say);
-  if (!isThere(path) && isThere(asidePath(path))) renameSync(asidePath(path), path);
+  if (!entryExists(path) && entryExists(originalPath(path))) renameSync(originalPath(path), path);
 }
 
 /** Unmounts stray mounts, which would keep the shared file system busy. Skipped while the storage hangs, because they cannot be reached. */
-async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Say): Promise<void> {
+async function unmountStrays(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
   const { path, source } = attachment;
   const mounts = readMounts();
   if (attachmentState(attachment, mounts) !== 'attached' || stuckChild(path)) return;
-  const home = mountAt(mounts, path) ?? mountOf(mounts, pathBehindLinks(mounts, source));
+  const home = mountAt(mounts, path) ?? mountOf(mounts, resolveSymlinks(mounts, source));
   if (home === undefined || strayMounts(attachment, mounts).length === 0) return;
   // Half of the time is left for the path itself.
   await unmountAll(strayMounts(attachment), { home, deadline: deadline.within(deadline.remaining() / 2), say });
@@ -194,26 +198,26 @@ async function unmountStrays(attachment: Attachment, deadline: Deadline, say: Sa
  * Unmounts loop images in the shared data, such as an ISO that copycds is reading. They keep the file system busy without any process
  * showing it. Only needed if that file system has to be unmounted for a takeover. Never throws.
  */
-async function unmountImages({ path, source }: Attachment, deadline: Deadline, say: Say): Promise<void> {
+async function unmountImages({ path, source }: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
   const mounts = readMounts();
   const home = mountOf(mounts, source);
   if (home === undefined || !isSingleNodeFileSystem(home)) return;
   for (const { source: device, mountPoint } of mounts) {
-    const image = imageOf(device);
+    const image = loopBackingFile(device);
     if (image === undefined || !isBelow(image, [path, source])) continue;
     say(`unmounting ${mountPoint}: its image ${image} is in the shared data`);
-    const unmounted = async () => (await runPatiently(['umount', mountPoint], deadline)).code === 0;
+    const unmounted = async () => (await runMountCommand(['umount', mountPoint], deadline)).code === 0;
     if (await unmounted()) continue;
     await endProcessesUsing(mountPoint, deadline, say);
     await unmounted();
   }
 }
 
-async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Promise<void> {
+async function unmount(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
   const { path } = attachment;
   const stillThere = () => isBound(readMounts(), attachment);
   const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {
-    const result = await runPatiently(['umount', flag, path], deadline);
+    const result = await runMountCommand(['umount', flag, path], deadline);
     if (result.survivor !== undefined) rememberStuckChild(path, result.survivor);
     return stillThere() ? failureText(result) : '';
   };
@@ -232,7 +236,7 @@ async function unmount(attachment: Attachment, deadline: Deadline, say: Say): Pr
   // A lazy unmount works on hung storage too.
   if (problem !== '') problem = await tried('--lazy');
   if (problem !== '') throw busy(path, problem);
-  if (hasMounts && mount) await unmountCopies([mount], { home: mount, deadline, say });
+  if (hasMounts && mount) await unmountInNamespaces([mount], { home: mount, deadline, say });
 }
 
 function busy(path: string, problem: string): Failure {
@@ -253,7 +257,7 @@ async function requireUnused(path: string, problem: string): Promise<void> {
 
 /** Avoids mkdir's `recursive` option, with which Node retries for ever if the kernel refuses a name. */
 function makeDirectory(path: string): void {
-  if (isThere(path)) return;
+  if (entryExists(path)) return;
   makeDirectory(dirname(path));
   mkdirSync(path, { mode: 0o755 });
 }

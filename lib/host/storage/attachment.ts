@@ -1,10 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isThere, linkTarget } from '../files/paths';
+import { entryExists, linkTarget } from '../files/paths';
 import { isBindOf, type Mount, mountAt, readMounts } from './mounts';
 
 /** A local path and the directory on shared storage that is to be seen there. */
-export interface Attachment {
+export interface SharedPath {
   readonly path: string;
   readonly source: string;
   /** The source is a single file. */
@@ -25,31 +25,31 @@ export type AttachMode = 'symlink' | 'bind';
 export type AttachmentState = 'attached' | 'detached' | 'foreign';
 
 /** Where the local original of a path is kept while a link replaces it. */
-export function asidePath(path: string): string {
+export function originalPath(path: string): string {
   return `${path}.xcatha-local`;
 }
 
 /** Where content is kept that has replaced a link and is not in the shared data. */
-export function newerPath(path: string): string {
+export function newerCopyPath(path: string): string {
   return `${path}.xcatha-newer`;
 }
 
 /** Returns the PATH.xcatha-newer directories of a path. Throws system errors. */
-export function keptNewerDirectories(path: string): string[] {
+export function unsharedContentDirs(path: string): string[] {
   const parent = dirname(path);
-  const beside = isThere(parent) ? readdirSync(parent).map((name) => join(parent, name)) : [];
-  return beside.filter((each) => each.startsWith(newerPath(path)));
+  const beside = entryExists(parent) ? readdirSync(parent).map((name) => join(parent, name)) : [];
+  return beside.filter((each) => each.startsWith(newerCopyPath(path)));
 }
 
 /** Whether our bind mount of the shared directory is at the path. */
-export function isBound(mounts: readonly Mount[], { path, source, device, over }: Attachment): boolean {
+export function isBound(mounts: readonly Mount[], { path, source, device, over }: SharedPath): boolean {
   if (isBindOf(mounts, path, source)) return true;
   const there = mountAt(mounts, path);
   return device !== undefined && there?.device === device && there.id !== over;
 }
 
 /** Looks at the local disk and the kernel's mount table only: shared storage that hangs cannot block it. */
-export function attachmentState(attachment: Attachment, mounts = readMounts()): AttachmentState {
+export function attachmentState(attachment: SharedPath, mounts = readMounts()): AttachmentState {
   const { path, source } = attachment;
   if (isBound(mounts, attachment)) return 'attached';
   if (mountAt(mounts, path)) return 'foreign';
@@ -59,13 +59,13 @@ export function attachmentState(attachment: Attachment, mounts = readMounts()): 
 }
 
 /** Whether a local file system is mounted at the path, even if the shared data covers it. */
-export function hasOwnFileSystem({ path, source }: Attachment, mounts = readMounts()): boolean {
+export function hasOwnFileSystem({ path, source }: SharedPath, mounts = readMounts()): boolean {
   const there = mounts.filter(({ mountPoint }) => mountPoint === path);
   return there.length > (isBindOf(mounts, path, source) ? 1 : 0);
 }
 
 /** Returns the attachments that are not attached, reading the mount table once. */
-export function notAttached(attachments: readonly Attachment[]): Attachment[] {
+export function detachedPaths(attachments: readonly SharedPath[]): SharedPath[] {
   const mounts = readMounts();
   return attachments.filter((attachment) => attachmentState(attachment, mounts) !== 'attached');
 }

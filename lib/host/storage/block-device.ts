@@ -1,7 +1,7 @@
 import { closeSync, constants, existsSync, openSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { attempt, errnoOf } from '../../ocf/failure';
-import { namesIn, readLocalFile } from '../files/local-file';
+import { listDir, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, programName } from '../programs/processes';
 import { runOk } from '../programs/run';
 import { readMounts } from './mounts';
@@ -18,7 +18,7 @@ export interface BlockDevice {
 }
 
 /** major:minor of a block device; undefined for any other file. Throws system errors. */
-export function blockNumbers(path: string): string | undefined {
+export function majorMinor(path: string): string | undefined {
   const stats = statSync(path, { bigint: true });
   if (!stats.isBlockDevice()) return undefined;
   const { rdev } = stats;
@@ -27,7 +27,7 @@ export function blockNumbers(path: string): string | undefined {
 
 /** Undefined where the path does not lead to a block device. */
 export function blockDevice(given: string): BlockDevice | undefined {
-  const numbers = attempt(() => blockNumbers(given));
+  const numbers = attempt(() => majorMinor(given));
   if (numbers === undefined) return undefined;
   const real = realpathSync(given);
   const bytes = Number(readLocalFile(`/sys/dev/block/${numbers}/size`) ?? 0) * 512;
@@ -35,14 +35,14 @@ export function blockDevice(given: string): BlockDevice | undefined {
 }
 
 /** Whether a path leads to the device. */
-export function leadsTo(path: string, { numbers }: BlockDevice): boolean {
-  return attempt(() => blockNumbers(path)) === numbers;
+export function isSameDevice(path: string, { numbers }: BlockDevice): boolean {
+  return attempt(() => majorMinor(path)) === numbers;
 }
 
 /** Finds a persistent name in /dev/disk/by-id, because kernel names depend on the order in which disks are detected. */
 function persistentLink(real: string): string | undefined {
   const directory = '/dev/disk/by-id';
-  const names = namesIn(directory).filter(
+  const names = listDir(directory).filter(
     (name) => /^[\w.:@+=,#-]+$/.test(name) && attempt(() => realpathSync(join(directory, name))) === real,
   );
   const name = names.find((one) => /^(wwn-|nvme-eui\.)/.test(one)) ?? names.sort()[0];
@@ -56,13 +56,13 @@ export function deviceUse(device: BlockDevice): string | undefined {
   const mount = readMounts().find((one) => one.device === numbers);
   if (mount) return `is mounted at ${mount.mountPoint}`;
   const swaps = (readLocalFile('/proc/swaps') ?? '').split('\n').map((line) => line.split(/\s/)[0] ?? '');
-  if (swaps.some((path) => path.startsWith('/dev/') && leadsTo(path, device))) return 'is in use as swap space';
-  const partitions = namesIn(sysfs).filter((name) => existsSync(join(sysfs, name, 'partition')));
+  if (swaps.some((path) => path.startsWith('/dev/') && isSameDevice(path, device))) return 'is in use as swap space';
+  const partitions = listDir(sysfs).filter((name) => existsSync(join(sysfs, name, 'partition')));
   if (partitions.length > 0) return `has partitions (${partitions.join(', ')})`;
-  const loops = namesIn('/sys/block').filter(
+  const loops = listDir('/sys/block').filter(
     (name) => readLocalFile(`/sys/block/${name}/loop/backing_file`)?.trim() === real,
   );
-  const holders = [...namesIn(`${sysfs}/holders`), ...loops];
+  const holders = [...listDir(`${sysfs}/holders`), ...loops];
   if (holders.length > 0) return `is held by ${holders.join(', ')}`;
   // udev opens a disk for a moment after each write.
   const user = allProcesses().find(

@@ -2,9 +2,9 @@ import { renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
 import { syncDirectory } from '../files/atomic-file';
-import { freeName, successorPath } from '../files/paths';
+import { stagingPath, unusedPath } from '../files/paths';
 import { errorLine } from '../programs/error-line';
-import type { Attachment } from './attachment';
+import type { SharedPath } from './attachment';
 import { sharedStorage } from './storage';
 
 // Copying local directories into the shared data.
@@ -17,10 +17,10 @@ const copyMs = 30_000;
  * local directory as PATH.xcatha-copied. It can be repeated after a kill at any point. The caller must own the data. @throws Failure
  * `storage-*`; system errors.
  */
-export async function adoptReplacement(attachment: Attachment, directory: string, deadline: Deadline): Promise<void> {
+export async function copyReplacedLink(attachment: SharedPath, directory: string, deadline: Deadline): Promise<void> {
   const { path } = attachment;
-  await copyIn(attachment, directory, deadline);
-  renameSync(path, freeName(`${path}.xcatha-copied`));
+  await copyToShared(attachment, directory, deadline);
+  renameSync(path, unusedPath(`${path}.xcatha-copied`));
   syncDirectory(dirname(path));
 }
 
@@ -28,7 +28,7 @@ export async function adoptReplacement(attachment: Attachment, directory: string
  * Copies a local directory atomically into the shared directory, and keeps the previous content as NAME.xcatha-before. The caller must own
  * the data. @throws Failure `storage-*`; system errors.
  */
-export async function copyIn({ path, source }: Attachment, directory: string, deadline: Deadline): Promise<void> {
+export async function copyToShared({ path, source }: SharedPath, directory: string, deadline: Deadline): Promise<void> {
   const incoming = `${source}.xcatha-incoming`;
   const step = async (...words: string[]) => {
     const { code, stderr } = await sharedStorage(directory, deadline, copyMs).run(words);
@@ -42,13 +42,13 @@ export async function copyIn({ path, source }: Attachment, directory: string, de
   await sharedStorage(directory, deadline, copyMs).perform({ op: 'replace', path: source, by: incoming });
 }
 
-/** Finishes an `adoptReplacement` that was killed on any node after its copy was complete. @throws Failure `storage-*`. */
-export async function finishReplacements(
+/** Finishes an `copyReplacedLink` that was killed on any node after its copy was complete. @throws Failure `storage-*`. */
+export async function finishInterruptedCopies(
   directory: string,
-  attachments: readonly Attachment[],
+  attachments: readonly SharedPath[],
   deadline: Deadline,
 ): Promise<void> {
-  const paths = attachments.map(({ source }) => successorPath(source));
+  const paths = attachments.map(({ source }) => stagingPath(source));
   const kinds = await sharedStorage(directory, deadline, copyMs).kinds(paths);
   for (const [index, { source }] of attachments.entries()) {
     if (kinds[index] !== 'absent')

@@ -1,19 +1,19 @@
 import { type Deadline, raceTimeout, waitUntil } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { runChild } from '../programs/child';
-import { hasThreadIn, identify, killProcess, type ProcessIdentity, stillRuns } from '../programs/processes';
-import { ResourceMemory } from '../run-state';
-import { measuredLoad, patientAction, type RunningAction } from '../standstill';
+import { anyThreadIs, identityOf, isAlive, killProcess, type ProcessIdentity } from '../programs/processes';
+import { PerResourceState } from '../run-state';
+import { measuredLoad, type RunningAction, runningStartOrStop } from '../standstill';
 import { type Mount, readMounts } from './mounts';
 import { leaseSeconds } from './nfs-statistics';
-import { endChildStandstill, noteChildStandstill } from './stuck-child';
+import { clearChildStall, recordChildStall } from './stuck-child';
 
 // Why a request to the storage is late, and how a start or a stop waits for it. Nothing loads this while the storage answers.
 
 /** What holds a child up. `host`: it lacks a processor, or was stalled together with this process. */
 export type Delay = 'lease' | 'storage' | 'host';
 
-export interface LateRequest {
+export interface SlowRequest {
   readonly directory: string;
   /** The files that it works on, for the log. */
   readonly subject: string;
@@ -27,15 +27,15 @@ export interface LateRequest {
 }
 
 /** Waits for a late child as long as the running action should. Returns what holds it up, which means nothing if it has ended. */
-export async function awaitLateChild(request: LateRequest, pid: number, exited: Promise<unknown>): Promise<Delay> {
+export async function awaitSlowChild(request: SlowRequest, pid: number, exited: Promise<unknown>): Promise<Delay> {
   const { directory, mount, ms, deadline } = request;
   if (mount && (await awaitLease(request, mount, exited))) return 'lease';
-  const child = identify(pid);
-  noteChildStandstill(directory, pid, ms / 1000);
-  if (child && !(await outwait(directory, child, deadline)) && (await staysAsleep(pid, exited))) return 'storage';
-  endChildStandstill(pid);
+  const child = identityOf(pid);
+  recordChildStall(directory, pid, ms / 1000);
+  if (child && !(await awaitChild(directory, child, deadline)) && (await staysAsleep(pid, exited))) return 'storage';
+  clearChildStall(pid);
   // The exit of a child that /proc shows as ended may not have been reported yet.
-  if (!identify(pid)) await raceTimeout(exited, pauseMs, undefined);
+  if (!identityOf(pid)) await raceTimeout(exited, pauseMs, undefined);
   return 'host';
 }
 
@@ -43,7 +43,7 @@ export async function awaitLateChild(request: LateRequest, pid: number, exited: 
 async function staysAsleep(pid: number, exited: Promise<unknown>): Promise<boolean> {
   for (let looks = 0, asleep = 0; looks < 10; looks++) {
     if ((await raceTimeout(exited, 100, 'late')) !== 'late') return false;
-    asleep = hasThreadIn(pid, 'R') ? 0 : asleep + 1;
+    asleep = anyThreadIs(pid, 'R') ? 0 : asleep + 1;
     if (asleep === 3) return true;
   }
   return false;
@@ -57,14 +57,14 @@ function patienceOf(action: RunningAction, deadline: Deadline): Deadline {
 }
 
 /** A start or a stop waits for a child until it has stood still for `stall_timeout`. Returns whether it has ended. */
-export async function outwait(directory: string, child: ProcessIdentity, deadline: Deadline): Promise<boolean> {
-  const action = patientAction();
-  const isOver = () => !stillRuns(child) || noteChildStandstill(directory, child.pid).isTooLong;
+export async function awaitChild(directory: string, child: ProcessIdentity, deadline: Deadline): Promise<boolean> {
+  const action = runningStartOrStop();
+  const isOver = () => !isAlive(child) || recordChildStall(directory, child.pid).isTooLong;
   if (action && !isOver()) {
     const withdraw = announce(action, `waiting for the storage under ${directory} (${measuredLoad()})`);
     await waitUntil(isOver, patienceOf(action, deadline)).finally(withdraw);
   }
-  return !stillRuns(child);
+  return !isAlive(child);
 }
 
 /** The client retries a delayed request every 15 s and a lock every 30 s, so either can outlast the lease, s. */
@@ -79,11 +79,11 @@ const writeLimitMs = 15_000;
  * a whole lease.
  */
 async function awaitLease(
-  { subject, limit, deadline }: LateRequest,
+  { subject, limit, deadline }: SlowRequest,
   mount: Mount,
   exited: Promise<unknown>,
 ): Promise<boolean> {
-  const action = patientAction();
+  const action = runningStartOrStop();
   const endsWithin = async (ms: number) => (await raceTimeout(exited, ms, 'late')) !== 'late';
   const works = await acceptsWrites(mount, limit.remaining());
   if ((await endsWithin(limit.remaining())) || !works || !action) return works;
@@ -118,7 +118,7 @@ interface Waiting {
   readonly text: string;
 }
 
-const memory = new ResourceMemory<Waiting>('nfs-wait', '', { text: 'string' });
+const memory = new PerResourceState<Waiting>('nfs-wait', '', { text: 'string' });
 /** What this process waits for: services start in parallel. */
 const waits: string[] = [];
 
@@ -126,7 +126,7 @@ const waits: string[] = [];
 function announce({ instance, log }: RunningAction, text: string): () => void {
   const note = () => {
     if (waits.length === 0) memory.forget(instance);
-    else memory.remember(instance, { process: identify(process.pid), text: `${instance} is ${waits[0]}` });
+    else memory.remember(instance, { process: identityOf(process.pid), text: `${instance} is ${waits[0]}` });
   };
   log.warning(text);
   waits.push(text);
@@ -138,6 +138,6 @@ function announce({ instance, log }: RunningAction, text: string): () => void {
 }
 
 /** What the starts and stops on this node are waiting for, a sentence for each resource. */
-export function leaseWaits(): string[] {
-  return memory.all().flatMap((wait) => (wait.process && stillRuns(wait.process) ? [wait.text] : []));
+export function nfsLeaseWaitTexts(): string[] {
+  return memory.all().flatMap((wait) => (wait.process && isAlive(wait.process) ? [wait.text] : []));
 }

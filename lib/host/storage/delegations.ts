@@ -1,6 +1,6 @@
 import type { Deadline } from '../../ocf/deadline';
 import { leaseSeconds } from './nfs-statistics';
-import { nfs4MountOf, sharedStorage, waitsForLeasesOn } from './storage';
+import { isStartingOnNfs4, nfs4MountOf, sharedStorage } from './storage';
 
 // A daemon that hits a dead node's delegation or lock (delays.ts) times out and appears broken. So the start action accesses the files
 // first and does the waiting. Both functions do nothing outside a start, or on storage other than NFSv4.
@@ -20,7 +20,7 @@ const lockEach = 'alarm shift; for (@ARGV) { my $file; open($file, "+<", $_) and
  * @throws Failure `storage-*`.
  */
 export async function recallDelegations(places: readonly string[], deadline: Deadline): Promise<boolean> {
-  const paths = places.filter(waitsForLeasesOn);
+  const paths = places.filter(isStartingOnNfs4);
   if (paths[0] === undefined) return false;
   const began = performance.now();
   await sharedStorage(paths[0], deadline, recallMs).perform({ op: 'recall', paths });
@@ -31,8 +31,8 @@ export async function recallDelegations(places: readonly string[], deadline: Dea
  * Recalls the delegations on a database's files, then waits for the locks on those in its top directory. A lock that outlasts the lease has
  * a live holder, and is left for the database to report. @throws Failure `storage-*`.
  */
-export async function awaitDatabaseFiles(directory: string, deadline: Deadline): Promise<void> {
-  const mount = waitsForLeasesOn(directory) && nfs4MountOf(directory);
+export async function recallDatabaseDelegations(directory: string, deadline: Deadline): Promise<void> {
+  const mount = isStartingOnNfs4(directory) && nfs4MountOf(directory);
   if (!mount) return;
   await recallDelegations([directory], deadline);
   const lock = ['/usr/bin/perl', '-e', lockEach, String(leaseSeconds(mount) + lockRetrySeconds)];

@@ -1,7 +1,7 @@
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type CommandResult, failureText, run, runOk } from '../programs/run';
-import { mountOf, ownFileSystem, readMounts } from './mounts';
+import { localOnlyFs, mountOf, readMounts } from './mounts';
 import { literalPattern, pseudoPathsIn } from './submounts';
 
 /** Facts about a directory, shared or not, before anything is written there. */
@@ -30,7 +30,7 @@ export async function directoryFacts(path: string, deadline: Deadline): Promise<
   const led = answered(path, await run('readlink', ['-f', path], { deadline, timeoutMs: limitMs }));
   const real = led.stdout.trim() || path;
   const mounts = readMounts();
-  const place = { real, type: mountOf(mounts, real)?.type ?? '', ownFileSystem: ownFileSystem(mounts, real) };
+  const place = { real, type: mountOf(mounts, real)?.type ?? '', ownFileSystem: localOnlyFs(mounts, real) };
   if (stat.code !== 0) return { kind: 'absent', writable: false, mode: 0, ...place };
   const [type, mode = '0'] = stat.stdout.split('|');
   const test = answered(path, await run('test', ['-w', path], { deadline, timeoutMs: limitMs }));
@@ -82,7 +82,7 @@ function answered(path: string, result: CommandResult): CommandResult {
 }
 
 /** Whether every user may rename what is in a directory of this mode. */
-export function isOpenToAll(mode: number): boolean {
+export function isUnsafelyWritable(mode: number): boolean {
   return (mode & 0o002) !== 0 && (mode & 0o1000) === 0;
 }
 

@@ -6,8 +6,8 @@ import { decodeOctalEscapes, isBelow } from '../files/paths';
 import { allProcesses, mappedFiles, processesUsing, procLink, programName } from '../programs/processes';
 import { ownDropIns } from '../programs/unit-definition';
 import { unitOf } from '../programs/writers';
-import { isSingleNodeFileSystem, type Mount, mountOf, ownFileSystem, pathBehindLinks, readMounts } from './mounts';
-import { type Namespace, otherNamespaces, threadOf } from './namespaces';
+import { isSingleNodeFileSystem, localOnlyFs, type Mount, mountOf, readMounts, resolveSymlinks } from './mounts';
+import { type Namespace, otherNamespaces, procPathOf } from './namespaces';
 import { childrenOf, isCovered, parentOf } from './submounts';
 
 // Which mounts would keep a disk in use after the host has unmounted it: those in other mount namespaces, and overlays with a layer on it.
@@ -26,9 +26,9 @@ export interface Holder extends Namespace {
 
 /** The mount that a directory lies on, if it is of a shared disk that only one node may mount. */
 export function exclusiveDisk(directory: string): Mount | undefined {
-  const path = pathBehindLinks(readMounts(), directory);
+  const path = resolveSymlinks(readMounts(), directory);
   const home = mountOf(readMounts(), path);
-  return home && isSingleNodeFileSystem(home) && !ownFileSystem(readMounts(), path) ? home : undefined;
+  return home && isSingleNodeFileSystem(home) && !localOnlyFs(readMounts(), path) ? home : undefined;
 }
 
 /**
@@ -71,11 +71,12 @@ export async function diskHolders(disk: Mount, paths: string[] = [], overlays = 
     if (kept.length === 0) return [];
     const points = kept.map(({ mountPoint }) => mountPoint);
     const users = () => {
-      const members = namespace === host ? allProcesses().filter((pid) => isInOur('mnt', pid)) : [...new Set(pids)];
+      const members =
+        namespace === host ? allProcesses().filter((pid) => sharesNamespace('mnt', pid)) : [...new Set(pids)];
       const working = processesUsing(points);
       return members.filter((pid) => working.includes(pid) || mappedFiles(pid).some((file) => isBelow(file, points)));
     };
-    const isLocked = kept.some((mount) => isCovered(theirs, mount)) || !isInOur('user', threadOf(route));
+    const isLocked = kept.some((mount) => isCovered(theirs, mount)) || !sharesNamespace('user', procPathOf(route));
     return { ...namespace, kept, users, isLocked };
   });
 }
@@ -90,15 +91,15 @@ function placeOf(mounts: readonly Mount[], mount: Mount): string | undefined {
 function layersOf(options: string): string[] {
   const lists = options.match(/(?<=(?:lower|upper|data)dir\+?=)[^,]*/g) ?? [];
   const layers = lists.flatMap((list) => decodeOctalEscapes(list).split(':')).filter(isAbsolute);
-  return layers.flatMap((layer) => [layer, attempt(() => pathBehindLinks(readMounts(), layer)) ?? layer]);
+  return layers.flatMap((layer) => [layer, attempt(() => resolveSymlinks(readMounts(), layer)) ?? layer]);
 }
 
-export function isInOur(namespace: 'mnt' | 'user', process: number | string | undefined): boolean {
+export function sharesNamespace(namespace: 'mnt' | 'user', process: number | string | undefined): boolean {
   return process !== undefined && procLink(`${process}/ns/${namespace}`) === procLink(`self/ns/${namespace}`);
 }
 
 /** Names the processes that may be ended when the disk of a directory leaves this node, because their mounts of it cannot be unmounted. */
-export async function endangeredProcesses(directory: string): Promise<string[]> {
+export async function processesToBeKilled(directory: string): Promise<string[]> {
   const disk = exclusiveDisk(directory);
   const holders = disk ? await diskHolders(disk) : [];
   const pids = new Set(holders.flatMap(({ isLocked, pids, users }) => [...(isLocked ? pids : []), ...users()]));

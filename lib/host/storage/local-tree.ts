@@ -1,14 +1,14 @@
 import { PassThrough } from 'node:stream';
 import { type CommandResult, type RunOptions, run, runOk } from '../programs/run';
-import { type Attachment, asidePath, attachmentState, isBound } from './attachment';
-import { isSingleNodeFileSystem, type Mount, mountAt, pathBehindLinks, readMounts } from './mounts';
+import { attachmentState, isBound, originalPath, type SharedPath } from './attachment';
+import { isSingleNodeFileSystem, type Mount, mountAt, readMounts, resolveSymlinks } from './mounts';
 import { inNamespace } from './namespaces';
 import { mountsBelow } from './submounts';
 
 // Access to this node's own content of a path, also while the shared data covers it.
 
 /** A directory or single file. */
-export interface Tree {
+export interface FileTree {
   readonly path: string;
   /** A process in whose mount namespace the path leads there. */
   readonly namespace?: number;
@@ -22,8 +22,8 @@ export interface Submount extends Mount {
   readonly isOwnDisk: boolean;
 }
 
-export function visibleTree(path: string, mounts = readMounts()): Tree {
-  const top = pathBehindLinks(mounts, path);
+export function fileTreeAt(path: string, mounts = readMounts()): FileTree {
+  const top = resolveSymlinks(mounts, path);
   const describe = (mount: Mount): Submount => ({
     ...mount,
     name: mount.mountPoint.slice(top.length),
@@ -40,27 +40,27 @@ function isOwnDisk(mount: Mount, mounts: readonly Mount[]): boolean {
 }
 
 /** The local content as it would be without a bind mount over it. */
-function localTree(attachment: Attachment, mounts: readonly Mount[]): Tree {
+function localTree(attachment: SharedPath, mounts: readonly Mount[]): FileTree {
   const { path } = attachment;
-  if (attachmentState(attachment, mounts) !== 'attached') return visibleTree(path, mounts);
+  if (attachmentState(attachment, mounts) !== 'attached') return fileTreeAt(path, mounts);
   const cover = mountAt(mounts, path);
-  if (!cover) return visibleTree(asidePath(path), mounts);
+  if (!cover) return fileTreeAt(originalPath(path), mounts);
   const ofSharedData = [cover, ...mountsBelow(mounts, path)];
-  return visibleTree(
+  return fileTreeAt(
     path,
     mounts.filter((mount) => !ofSharedData.includes(mount)),
   );
 }
 
 /** What is mounted inside the local content of a path. */
-export function localSubmounts(attachment: Attachment, mounts = readMounts()): readonly Submount[] {
+export function localSubmounts(attachment: SharedPath, mounts = readMounts()): readonly Submount[] {
   return localTree(attachment, mounts).mounts;
 }
 
 const holdMs = 24 * 3600_000;
 
 /** Runs `work` with the local content of a path. No other process sees a change. @throws Failure as runOk; what `work` throws. */
-export async function withLocalTree<T>(attachment: Attachment, work: (tree: Tree) => Promise<T>): Promise<T> {
+export async function withLocalTree<T>(attachment: SharedPath, work: (tree: FileTree) => Promise<T>): Promise<T> {
   const tree = localTree(attachment, readMounts());
   if (!isBound(readMounts(), attachment)) return work(tree);
   // cat prints its process id, and keeps the namespace until its input ends, as it does when we are killed. A slave namespace follows the
@@ -79,14 +79,14 @@ export async function withLocalTree<T>(attachment: Attachment, work: (tree: Tree
   }
 }
 
-/** The path by which this process reaches a tree. rsync and df would resolve it to the covering mount: use `runIn` for programs. */
-export function reachablePath({ path, namespace }: Tree): string {
+/** The path by which this process reaches a tree. rsync and df would resolve it to the covering mount: use `runInTree` for programs. */
+export function reachablePath({ path, namespace }: FileTree): string {
   return namespace === undefined ? path : `/proc/${namespace}/root${path}`;
 }
 
 /** Runs a program for which `tree.path` leads to the tree. */
-export function runIn(
-  { namespace }: Tree,
+export function runInTree(
+  { namespace }: FileTree,
   program: string,
   args: readonly string[],
   options: RunOptions,

@@ -100,7 +100,7 @@ export function isSingleNodeFileSystem({ type, source }: Mount): boolean {
 }
 
 /** The file system at a path, as text, when it can only be local to this node; undefined where it may be shared storage. */
-export function ownFileSystem(mounts: readonly Mount[], path: string): string | undefined {
+export function localOnlyFs(mounts: readonly Mount[], path: string): string | undefined {
   const mount = mountOf(mounts, path);
   if (mount?.type === 'tmpfs' || mount?.type === 'ramfs') return `a ${mount.type} in the RAM of this node`;
   // On Btrfs, /srv and the like are mounts of the same file system.
@@ -126,7 +126,7 @@ export function isNfs(type = ''): boolean {
 }
 
 /** Whether a file system cannot store POSIX ACLs and file capabilities. BeeGFS can only if it is configured to. */
-export function lacksAttributes(type = ''): boolean {
+export function lacksAclSupport(type = ''): boolean {
   return isNfs(type) || type === 'beegfs';
 }
 
@@ -150,12 +150,12 @@ export function fileSystemProblem(
 export const fileSystemAdvice = 'use a cluster file system, or a file system on shared or replicated storage';
 
 /** Returns the mount that a path leads to. Only links on the root file system are followed, so no other file system is accessed. */
-export function mountBehindLinks(mounts: readonly Mount[], path: string): Mount | undefined {
+export function resolveMount(mounts: readonly Mount[], path: string): Mount | undefined {
   return followLinks(mounts, path).mount;
 }
 
 /** Resolves a path in the same way, so that it can be compared with the mount table. */
-export function pathBehindLinks(mounts: readonly Mount[], path: string): string {
+export function resolveSymlinks(mounts: readonly Mount[], path: string): string {
   return followLinks(mounts, path).path;
 }
 

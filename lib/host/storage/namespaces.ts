@@ -1,5 +1,5 @@
 import { attempt } from '../../ocf/failure';
-import { namesIn, readLocalFile } from '../files/local-file';
+import { listDir, readLocalFile } from '../files/local-file';
 import { allProcesses, openFiles, procLink } from '../programs/processes';
 import { run } from '../programs/run';
 import { type Mount, parseMounts, readMounts } from './mounts';
@@ -8,26 +8,26 @@ import { type Mount, parseMounts, readMounts } from './mounts';
 // mounts, and a disk stays mounted as long as one copy does.
 
 /** The namespace files to enter one after the other; none for the host. A file after the first is mounted in the namespace before it. */
-export type Route = readonly string[];
+export type NsPath = readonly string[];
 
 export interface Namespace {
-  readonly route: Route;
+  readonly route: NsPath;
   /** The processes that keep it alive: by a thread in it, or by an open file. */
   readonly pids: number[];
   /** The bind mounts of its namespace file, which keep it alive too. */
-  readonly pins: { readonly route: Route; readonly mountPoint: string }[];
+  readonly pins: { readonly route: NsPath; readonly mountPoint: string }[];
   mounts: readonly Mount[];
 }
 
 export async function otherNamespaces(): Promise<Namespace[]> {
   const found = new Map<string, Namespace>();
   const ours = procLink('self/ns/mnt');
-  const note = (id: string | undefined, route: Route) => {
+  const note = (id: string | undefined, route: NsPath) => {
     if (!id || !/^mnt:\[\d+\]$/.test(id) || id === ours) return undefined;
     if (!found.has(id)) found.set(id, { route, pids: [], pins: [], mounts: [] });
     return found.get(id);
   };
-  const notePins = (route: Route, mounts: readonly Mount[], pids: readonly number[]) => {
+  const notePins = (route: NsPath, mounts: readonly Mount[], pids: readonly number[]) => {
     for (const { root, mountPoint } of mounts) {
       const pinned = note(root, [...route, `.${mountPoint}`]);
       pinned?.pins.push({ route, mountPoint });
@@ -35,7 +35,7 @@ export async function otherNamespaces(): Promise<Namespace[]> {
     }
   };
   for (const pid of allProcesses()) {
-    const threads = attempt(() => namesIn(`/proc/${pid}/task`)) ?? [];
+    const threads = attempt(() => listDir(`/proc/${pid}/task`)) ?? [];
     for (const file of threads.map((thread) => `${pid}/task/${thread}/ns/mnt`))
       note(procLink(file), [`/proc/${file}`])?.pids.push(pid);
   }
@@ -51,7 +51,7 @@ export async function otherNamespaces(): Promise<Namespace[]> {
 }
 
 /** The thread, as a path in /proc, by which a route enters its namespace; undefined if that has no process. */
-export function threadOf(route: Route): string | undefined {
+export function procPathOf(route: NsPath): string | undefined {
   return /^\/proc\/(.*)\/ns\/mnt$/.exec(route.at(-1) ?? '/proc/self/ns/mnt')?.[1];
 }
 
@@ -59,12 +59,12 @@ export function threadOf(route: Route): string | undefined {
 const printAllMounts = 'opendir P, "/proc/self" and chroot "." and chdir P and open M, "mountinfo" or die; print <M>';
 
 /** The mounts of a namespace at this moment; none once it has ended. */
-export async function mountsIn(route: Route): Promise<readonly Mount[]> {
+export async function mountsIn(route: NsPath): Promise<readonly Mount[]> {
   if (route.length === 0) return readMounts();
-  const thread = threadOf(route);
+  const thread = procPathOf(route);
   const seen = (thread && attempt(() => readLocalFile(`/proc/${thread}/mountinfo`))) || '';
   if (seen !== '' && procLink(`${thread}/root`) === '/') return parseMounts(seen);
-  const { code, stdout } = await run(...through(route, ['perl', '-e', printAllMounts]));
+  const { code, stdout } = await run(...nsenterCommand(route, ['perl', '-e', printAllMounts]));
   return parseMounts(code === 0 ? stdout : seen);
 }
 
@@ -72,7 +72,7 @@ export async function mountsIn(route: Route): Promise<readonly Mount[]> {
  * The command that runs a program in a namespace, whose root is then the working directory: /a there is `./a`. The program keeps the host's
  * root, so nothing is run that a user or a container has put there. `--namespace` of mount and umount would need util-linux 2.33.
  */
-export function through(route: Route, words: readonly string[]): [string, string[]] {
+export function nsenterCommand(route: NsPath, words: readonly string[]): [string, string[]] {
   const [program = '', ...args] = [...route.flatMap((file) => ['nsenter', `--mount=${file}`, '--root=/']), ...words];
   return [program, args];
 }

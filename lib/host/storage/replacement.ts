@@ -1,13 +1,13 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isThere } from '../files/paths';
-import { type Attachment, asidePath } from './attachment';
+import { entryExists } from '../files/paths';
+import { originalPath, type SharedPath } from './attachment';
 
 // Content that has replaced a link of ours: `xcatconfig -c`, a package or an administrator has removed the link and made a directory
 // there. It is newer than the shared data, and must not be lost.
 
 /** What has replaced a link, or is about to. */
-export interface Replacement {
+export interface LinkReplacement {
   /** `much`: more than can be copied while the management node is stopped. */
   readonly size: 'nothing' | 'little' | 'much';
   /** It may still be changing. */
@@ -19,8 +19,8 @@ const quietMs = 30_000;
 const mostFiles = 10_000;
 const mostBytes = 200 * 1024 * 1024;
 /** What has taken the place of a link while the local original waits beside it; undefined where nothing has. Local disk only. */
-export function replacementAt({ path, by }: Attachment, now = Date.now()): Replacement | undefined {
-  if (by !== 'symlink' || !isThere(asidePath(path))) return undefined;
+export function linkReplacementAt({ path, by }: SharedPath, now = Date.now()): LinkReplacement | undefined {
+  if (by !== 'symlink' || !entryExists(originalPath(path))) return undefined;
   const there = lstatSync(path, { throwIfNoEntry: false });
   if (there) return there.isDirectory() ? survey(path, now) : undefined;
   // A link that was just removed is probably about to be replaced by a directory.
@@ -28,7 +28,7 @@ export function replacementAt({ path, by }: Attachment, now = Date.now()): Repla
 }
 
 /** Measures a tree, and stops as soon as it is too large to copy. */
-function survey(top: string, now: number): Replacement {
+function survey(top: string, now: number): LinkReplacement {
   let files = 0;
   let bytes = 0;
   let isGrowing = false;

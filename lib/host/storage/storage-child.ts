@@ -21,7 +21,7 @@ import { uptimeSeconds } from '../clock';
 import { syncDirectory, writeDurably } from '../files/atomic-file';
 import { readLocalFile } from '../files/local-file';
 import { encodeLossless } from '../files/lossless-text';
-import { freeName, isThere, successorPath } from '../files/paths';
+import { entryExists, stagingPath, unusedPath } from '../files/paths';
 import { mountOf, readMounts } from './mounts';
 
 /** The requests that this program's own child process performs on shared storage. Writes are atomic and durable, except for `overwrite`. */
@@ -126,8 +126,8 @@ function requireFresh(expired: () => boolean): void {
 /** Replaces a directory in three renames. An existing successor is complete, so its interrupted replacement is finished first. */
 function replace(path: string, by: string | undefined, expired: () => boolean): void {
   requireFresh(expired);
-  const successor = successorPath(path);
-  if (isThere(successor)) promoteSuccessor(path);
+  const successor = stagingPath(path);
+  if (entryExists(successor)) promoteSuccessor(path);
   if (by === undefined) return;
   renameSync(by, successor);
   syncDirectory(dirname(path));
@@ -135,8 +135,8 @@ function replace(path: string, by: string | undefined, expired: () => boolean): 
 }
 
 function promoteSuccessor(path: string): void {
-  if (isThere(path)) renameSync(path, freeName(`${path}.xcatha-before`));
-  renameSync(successorPath(path), path);
+  if (entryExists(path)) renameSync(path, unusedPath(`${path}.xcatha-before`));
+  renameSync(stagingPath(path), path);
   syncDirectory(dirname(path));
 }
 

@@ -1,28 +1,28 @@
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
-import { jsonValue, withFields } from '../files/json';
+import { ifValid, jsonValue } from '../files/json';
 import { type ChildResult, runChild } from '../programs/child';
 import { killProcess } from '../programs/processes';
 import { selfCommand } from '../programs/self';
-import { measuredLoad, patientAction, runningAction } from '../standstill';
+import { measuredLoad, runningAction, runningStartOrStop } from '../standstill';
 import { waitingFor } from '../waiting';
 import type { Delay } from './delays';
-import { type Mount, mountBehindLinks, readMounts } from './mounts';
+import { type Mount, readMounts, resolveMount } from './mounts';
 import type { ChildRequest } from './storage-child';
 import {
-  endChildStandstill,
-  lateErrorFile,
-  noteChildStandstill,
+  childErrorFile,
+  clearChildStall,
+  recordChildStall,
   rememberStuckChild,
   stuckChild,
-  takeLateError,
+  takeChildError,
 } from './stuck-child';
 
 type PathKind = 'directory' | 'file' | 'other' | 'absent';
 
 /** How long a monitor or a command waits for one small read or write on the shared directory, in ms. */
-export const storageLimitMs = 5000;
+export const storageTimeoutMs = 5000;
 
 /**
  * A shared directory; all access goes through here. Dead storage blocks a process for ever, even against SIGKILL, so a child process does
@@ -98,7 +98,7 @@ export class SharedStorage {
   /** Has this program perform a request (storage-child.ts). It starts more slowly than a system tool. */
   async perform(request: ChildRequest): Promise<void> {
     const { directory, deadline, limitMs } = this;
-    const limit = patientAction() ? deadline.remaining() : deadline.limit(limitMs);
+    const limit = runningStartOrStop() ? deadline.remaining() : deadline.limit(limitMs);
     const { stdout } = await this.child({
       command: selfCommand(['storage']),
       // Pass the request on standard input, because the text may be long or secret.
@@ -106,7 +106,7 @@ export class SharedStorage {
       subject: 'path' in request ? request.path : 'paths' in request ? request.paths.join(', ') : directory,
       mayOutlive: request.op === 'probe',
     });
-    const answer = withFields<{ readonly error?: string }>(jsonValue(stdout), {});
+    const answer = ifValid<{ readonly error?: string }>(jsonValue(stdout), {});
     if (!answer) throw this.failure('the child process for the storage was killed');
     if (answer.error !== undefined) throw this.failure(answer.error);
   }
@@ -127,18 +127,18 @@ export class SharedStorage {
   }
 }
 
-export function sharedStorage(directory: string, deadline: Deadline, limitMs = storageLimitMs): SharedStorage {
+export function sharedStorage(directory: string, deadline: Deadline, limitMs = storageTimeoutMs): SharedStorage {
   return new SharedStorage(directory, deadline, limitMs);
 }
 
 /** Whether an agent's start is running, and the path is on NFSv4. */
-export function waitsForLeasesOn(path: string): boolean {
+export function isStartingOnNfs4(path: string): boolean {
   return runningAction()?.name === 'start' && nfs4MountOf(path) !== undefined;
 }
 
 export function nfs4MountOf(path: string): Mount | undefined {
   const mounts = readMounts();
-  const mount = mounts.some(({ type }) => type === 'nfs4') ? mountBehindLinks(mounts, path) : undefined;
+  const mount = mounts.some(({ type }) => type === 'nfs4') ? resolveMount(mounts, path) : undefined;
   return mount?.type === 'nfs4' ? mount : undefined;
 }
 
@@ -156,20 +156,26 @@ interface Job {
 async function boundedChild(directory: string, job: Job, deadline: Deadline, limitMs: number): Promise<ChildResult> {
   const { command, input, subject, mayOutlive, isHeartbeat } = job;
   const earlier = stuckChild(directory);
-  if (earlier && !(await (await import('./delays.js')).outwait(directory, earlier, deadline)))
+  if (earlier && !(await (await import('./delays.js')).awaitChild(directory, earlier, deadline)))
     throw lateFailure('storage', directory, subject, earlier.pid);
   // A start or a stop finds out for itself, and leaves no old error to the next monitor.
-  const lateError = isHeartbeat || patientAction() ? takeLateError(directory) : undefined;
+  const lateError = isHeartbeat || runningStartOrStop() ? takeChildError(directory) : undefined;
   if (isHeartbeat && lateError) return { code: 1, stdout: '', stderr: lateError };
   const ms = deadline.limit(limitMs);
   const request = { directory, subject, mount: nfs4MountOf(directory), limit: deadline.within(ms), ms, deadline };
   let delay = 'host' as Delay;
   const overtime = async (pid: number, exited: Promise<unknown>) => {
-    delay = await (await import('./delays.js')).awaitLateChild(request, pid, exited);
+    delay = await (await import('./delays.js')).awaitSlowChild(request, pid, exited);
   };
   // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
   const answer = await waitingFor(`the storage under ${directory}`, () =>
-    runChild(command, input, request.mount ? ms / 2 : ms, overtime, isHeartbeat ? lateErrorFile(directory) : undefined),
+    runChild(
+      command,
+      input,
+      request.mount ? ms / 2 : ms,
+      overtime,
+      isHeartbeat ? childErrorFile(directory) : undefined,
+    ),
   );
   if (!('late' in answer)) return answer;
   // If the caller had almost no time left, that says nothing about the storage.
@@ -178,7 +184,7 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
   if (answer.late === undefined) throw failure;
   if (delay !== 'storage' || !mayOutlive || stuckChild(directory)) killProcess(answer.late);
   if (delay === 'storage') rememberStuckChild(directory, answer.late);
-  if (stuckChild(directory)?.pid !== answer.late) endChildStandstill(answer.late);
+  if (stuckChild(directory)?.pid !== answer.late) clearChildStall(answer.late);
   throw failure;
 }
 
@@ -190,7 +196,7 @@ function lateFailure(delay: Delay, directory: string, subject: string, pid: numb
   }
   if (delay === 'host')
     return new Failure('timeout', `this host did not finish a request to ${directory} in time (${measuredLoad()})`);
-  const { seconds } = noteChildStandstill(directory, pid);
+  const { seconds } = recordChildStall(directory, pid);
   const text = `the storage under ${directory} has not answered for ${seconds} s (process ${pid}; ${measuredLoad()})`;
   return new Failure(runningAction()?.name === 'monitor' ? 'storage-waits' : 'storage-hung', text);
 }

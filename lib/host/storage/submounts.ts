@@ -1,4 +1,4 @@
-import { type Mount, mountAt, mountOf, pathBehindLinks, readMounts } from './mounts';
+import { type Mount, mountAt, mountOf, readMounts, resolveSymlinks } from './mounts';
 
 /** File systems that show the running kernel or live in memory: nothing on them is xCAT's data. */
 const pseudoTypes = new Set([
@@ -55,12 +55,12 @@ export function outermost(mounts: readonly Mount[]): Mount[] {
 
 /** The pseudo file systems that a walk through a directory would enter, such as the /proc of an image build. */
 export function pseudoMountsBelow(directory: string, mounts: readonly Mount[] = readMounts()): Mount[] {
-  return outermost(mountsBelow(mounts, pathBehindLinks(mounts, directory)).filter(isPseudo));
+  return outermost(mountsBelow(mounts, resolveSymlinks(mounts, directory)).filter(isPseudo));
 }
 
 /** Returns the mount points of those pseudo file systems relative to the directory, each with a leading slash. */
 export function pseudoPathsIn(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
-  const top = pathBehindLinks(mounts, directory);
+  const top = resolveSymlinks(mounts, directory);
   return pseudoMountsBelow(top, mounts).map(({ mountPoint }) => mountPoint.slice(top.length));
 }
 

@@ -1,12 +1,12 @@
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
-import { ancestors, hasEnded, hasThreadIn, killProcess, processesUsing, programName } from '../programs/processes';
+import { ancestors, anyThreadIs, hasEnded, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
 import { stallTimeoutMs } from '../standstill';
-import { diskHolders, type Holder, isInOur } from './disk-holders';
+import { diskHolders, type Holder, sharesNamespace } from './disk-holders';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
-import { mountsIn, otherNamespaces, type Route, through } from './namespaces';
+import { mountsIn, type NsPath, nsenterCommand, otherNamespaces } from './namespaces';
 import { hasStorageStalled, rememberStuckChild } from './stuck-child';
 import { childrenOf, isReachable, mountText, outermost, treeOf } from './submounts';
 
@@ -17,17 +17,17 @@ import { childrenOf, isReachable, mountText, outermost, treeOf } from './submoun
 // they would keep the shared file system mounted unseen: those are unmounted one by one.
 
 /** Receives messages for the administrator. */
-export type Say = (text: string) => void;
+export type Logger = (text: string) => void;
 
 /** What all unmounts of a stop have in common. `home` is the shared file system. */
-type Job = { readonly home: Mount; readonly deadline: Deadline; readonly say: Say };
+type Job = { readonly home: Mount; readonly deadline: Deadline; readonly say: Logger };
 
 /** How long a step may take once the storage is known to hang, ms. */
 const hungLimitMs = 5000;
 /** How long a process may take to end after SIGTERM, apart from the time for which it waits for the storage, ms. */
 const endingMs = 3000;
 /** How long an ended process has to stay away, ms. It lies between the usual delays of supervisors, 5 s and 10 s. */
-export const returnMs = 7000;
+export const respawnWaitMs = 7000;
 /** Acts on the path as given, without looking at a file system that may hang, and without helper programs. */
 const plainly = ['--no-canonicalize', '--internal-only', '--no-mtab'];
 
@@ -44,17 +44,20 @@ function patience(deadline: Deadline): Deadline {
 }
 
 /** Waits for something that the storage may hold up. */
-export async function outlast(isOver: () => boolean, deadline: Deadline): Promise<void> {
+export async function waitThroughPause(isOver: () => boolean, deadline: Deadline): Promise<void> {
   if (!(await waitUntil(isOver, patience(deadline)))) hasWaitedInVain = true;
 }
 
 /** Runs mount or umount, in the namespace at the end of `route`. */
-export async function runPatiently(
+export async function runMountCommand(
   words: readonly string[],
   deadline: Deadline,
-  route: Route = [],
+  route: NsPath = [],
 ): Promise<CommandResult> {
-  const result = await run(...through(route, words), { deadline: patience(deadline), timeoutMs: deadline.remaining() });
+  const result = await run(...nsenterCommand(route, words), {
+    deadline: patience(deadline),
+    timeoutMs: deadline.remaining(),
+  });
   hasWaitedInVain ||= result.timedOut;
   return result;
 }
@@ -66,11 +69,11 @@ export async function unmountAll(mounts: readonly Mount[], job: Job): Promise<vo
     say(`unmounting ${mountText(top)}: it is mounted in the shared data`);
     if (isSingleNodeFileSystem(home)) await endProcessesUsing(top.mountPoint, deadline, say);
   }
-  if (await unmountIn([], readMounts(), mounts, job)) await unmountCopies(mounts, job);
+  if (await unmountIn([], readMounts(), mounts, job)) await unmountInNamespaces(mounts, job);
 }
 
 /** Unmounts these mounts of a namespace with all that is mounted in them. Returns false if an unmount hangs. */
-async function unmountIn(route: Route, before: readonly Mount[], tops: readonly Mount[], job: Job): Promise<boolean> {
+async function unmountIn(route: NsPath, before: readonly Mount[], tops: readonly Mount[], job: Job): Promise<boolean> {
   const { home, deadline, say } = job;
   const left = new Set(tops.flatMap((top) => treeOf(before, top)).map(({ id }) => id));
   while (left.size > 0 && !deadline.passed()) {
@@ -84,7 +87,7 @@ async function unmountIn(route: Route, before: readonly Mount[], tops: readonly 
     if (!result || result.code === 0) {
       // --recursive would need the mount table, which a program with the host's root cannot see.
       if (usesDisk && !(await unmountIn(route, mounts, childrenOf(mounts, top), job))) return false;
-      result = await runPatiently(['umount', ...plainly, ...(usesDisk ? [] : ['--lazy']), path], deadline, route);
+      result = await runMountCommand(['umount', ...plainly, ...(usesDisk ? [] : ['--lazy']), path], deadline, route);
     }
     if (result.code !== 0) say(`${top.mountPoint} stays mounted: ${failureText(result)}`);
     if (result.survivor !== undefined) rememberStuckChild(top.mountPoint, result.survivor);
@@ -96,12 +99,12 @@ async function unmountIn(route: Route, before: readonly Mount[], tops: readonly 
 /** Whether a lazy unmount of these mounts could hide that the disk is still in use when the other node mounts it. */
 function mayUseDisk(tree: readonly Mount[], home: Mount): boolean {
   const uses = ({ device, source, type }: Mount) =>
-    device === home.device || imageOf(source) !== undefined || type === 'overlay';
+    device === home.device || loopBackingFile(source) !== undefined || type === 'overlay';
   return isSingleNodeFileSystem(home) && tree.some(uses);
 }
 
 /** Unmounts the copies of these mounts in the namespaces that have the host's root, unlike containers. Failures are only logged. */
-export async function unmountCopies(originals: readonly Mount[], job: Job): Promise<void> {
+export async function unmountInNamespaces(originals: readonly Mount[], job: Job): Promise<void> {
   const isCopy = (mount: Mount) =>
     originals.some(({ mountPoint, device }) => mountPoint === mount.mountPoint && device === mount.device);
   for (const { route, mounts } of await otherNamespaces()) {
@@ -114,7 +117,7 @@ export async function unmountCopies(originals: readonly Mount[], job: Job): Prom
  * Makes sure that nothing keeps a disk in use once this node has unmounted it. `paths` are where it was attached. Processes are ended only
  * where unmounting fails, and only if the disk leaves this node. @throws Failure `path-busy`.
  */
-export async function freeDisk(paths: string[], stays: () => Promise<boolean>, job: Job): Promise<void> {
+export async function removeDiskHolders(paths: string[], stays: () => Promise<boolean>, job: Job): Promise<void> {
   const { home: disk, deadline, say } = job;
   const overlays = new Set<string>();
   let holders = await diskHolders(disk, paths, overlays);
@@ -142,7 +145,7 @@ export async function freeDisk(paths: string[], stays: () => Promise<boolean>, j
       await end(() => holders.flatMap(({ pids }) => pids.filter((pid) => !hasEnded(pid))));
       for (const { route, mountPoint } of holders.flatMap(({ pins }) => pins).reverse()) {
         say(`unmounting ${mountPoint}: it keeps a mount namespace that has ${disk.source} mounted`);
-        await runPatiently(['umount', ...plainly, `.${mountPoint}`], deadline, route);
+        await runMountCommand(['umount', ...plainly, `.${mountPoint}`], deadline, route);
       }
     }
     holders = await diskHolders(disk, paths, overlays);
@@ -161,24 +164,25 @@ function holderText({ kept, pids, pins: [pin] }: Holder): string {
 }
 
 /** Keeps an unmount of anything in this tree from spreading to the mounts that it was bound from. */
-export function makePrivate(mountPoint: string, deadline: Deadline, route?: Route): Promise<CommandResult> {
-  return runPatiently(['mount', ...plainly, '--make-rprivate', mountPoint], deadline, route);
+export function makePrivate(mountPoint: string, deadline: Deadline, route?: NsPath): Promise<CommandResult> {
+  return runMountCommand(['mount', ...plainly, '--make-rprivate', mountPoint], deadline, route);
 }
 
 /** The file behind a loop device; undefined for any other device. */
-export function imageOf(device: string): string | undefined {
+export function loopBackingFile(device: string): string | undefined {
   const [, loop] = /^\/dev\/(loop\d+)$/.exec(device) ?? [];
   return loop === undefined ? undefined : readLocalFile(`/sys/block/${loop}/loop/backing_file`)?.trim();
 }
 
-export function endProcessesUsing(path: string, deadline: Deadline, say: Say): Promise<void> {
+export function endProcessesUsing(path: string, deadline: Deadline, say: Logger): Promise<void> {
   return endProcesses(() => processesUsing([path]), path, deadline, say);
 }
 
 /** Ends processes with SIGTERM and then SIGKILL, as the Filesystem agent does. Spares init, our ancestors and the cluster's daemons. */
-async function endProcesses(find: () => number[], used: string, deadline: Deadline, say: Say): Promise<void> {
+async function endProcesses(find: () => number[], used: string, deadline: Deadline, say: Logger): Promise<void> {
   const spared = [1, ...ancestors()];
-  const isOfCluster = (pid: number) => /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && isInOur('user', pid);
+  const isOfCluster = (pid: number) =>
+    /^(pacemaker|corosync|sbd$)/.test(programName(pid)) && sharesNamespace('user', pid);
   const left = () => [...new Set(find())].filter((pid) => !spared.includes(pid) && !isOfCluster(pid));
   if (left().length === 0) return;
   say(`ending processes that still use ${used}: ${processNamesText(left())}`);
@@ -186,12 +190,12 @@ async function endProcesses(find: () => number[], used: string, deadline: Deadli
   let grace = deadline.within(endingMs);
   const isGraceOver = () => {
     const pids = left();
-    if (pids.some((pid) => hasThreadIn(pid, 'D'))) grace = deadline.within(endingMs);
+    if (pids.some((pid) => anyThreadIs(pid, 'D'))) grace = deadline.within(endingMs);
     return pids.length === 0 || grace.passed();
   };
-  await outlast(isGraceOver, deadline);
-  await outlast(() => left().map((pid) => killProcess(pid)).length === 0, deadline);
-  restarts = Deadline.in(returnMs);
+  await waitThroughPause(isGraceOver, deadline);
+  await waitThroughPause(() => left().map((pid) => killProcess(pid)).length === 0, deadline);
+  restarts = Deadline.in(respawnWaitMs);
 }
 
 export function processNamesText(pids: readonly number[]): string {

@@ -1,5 +1,5 @@
 import { locationPrefix } from '../../cluster/configuration/model';
-import { clusterSituation, type Situation } from '../../cluster/state/situation';
+import { type ClusterStatus, readClusterStatus } from '../../cluster/state/situation';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
@@ -14,7 +14,7 @@ export interface Cluster {
   /** This node's name in it. */
   readonly node: string;
   readonly clusterNodes: readonly string[];
-  readonly situation: Situation;
+  readonly situation: ClusterStatus;
   /** The DRBD resources below the group; usually none or one. */
   readonly replications: readonly Replication[];
 }
@@ -24,7 +24,7 @@ export async function queryCluster(access: ClusterAccess & { readonly deadline: 
   const cib = await queryCib(access);
   const [node, situation, replications] = await Promise.all([
     thisNode(access),
-    clusterSituation(access),
+    readClusterStatus(access),
     replicationFacts(cib, access.deadline),
   ]);
   return { cib, node, clusterNodes: clusterNodes(cib), situation, replications };

@@ -1,8 +1,8 @@
-import { mistakeOfStarted } from '../../database/database-server';
+import { liveConfigError } from '../../database/database-server';
 import { databaseFor, serverKinds } from '../../database/engines';
-import { filesOutside } from '../../database/outside-files';
+import { unsharedFiles } from '../../database/outside-files';
 import type { FileLocation } from '../../database/provision';
-import { provisionFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisions';
 import { querySiteTable, riskySettings } from '../../database/server-kind';
 import { addressesOf } from '../../host/names/resolver';
 import { databaseContext } from '../../local-services';
@@ -29,7 +29,7 @@ interface DatabaseAnswer {
  * Queries xCAT's database from this node, as cfgloc specifies. A server is queried over the network, which also proves that the passive
  * node has access. @throws Failure `storage-*`.
  */
-export async function databaseAnswer(
+export async function queryDatabase(
   engine: DatabaseEngine,
   directory: string | undefined,
   deadline: Deadline,
@@ -42,7 +42,7 @@ export async function databaseAnswer(
   const connection = parseConnection((await readCfgloc(deadline, directory)) ?? '');
   const kind = serverKinds[engine];
   const failed = await querySiteTable(kind, connection, context);
-  const mistake = failed?.id === 'db-waits' ? undefined : await mistakeOfStarted(kind, connection, context);
+  const mistake = failed?.id === 'db-waits' ? undefined : await liveConfigError(kind, connection, context);
   if (mistake) return { problem: mistake, id: 'db-config', risks: [] };
   if (failed) return { problem: failed.message, id: failed.id, risks: [] };
   return { problem: undefined, risks: await riskySettings(kind, connection, context) };
@@ -53,7 +53,7 @@ export async function databaseAnswer(
  * @throws Failure `db-provision`.
  */
 export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Deadline) {
-  const provision = provisionFor(engine);
+  const provision = provisionerFor(engine);
   if (provision === undefined) return [];
   const clients = await databaseClients(deadline);
   const all = clients.flatMap(({ addresses }) => addresses);
@@ -62,7 +62,7 @@ export async function clientsWithoutAccess(engine: DatabaseEngine, deadline: Dea
 }
 
 /** Why the server that is installed here cannot work on the shared data; undefined where it can. @throws Failure `storage-*`. */
-export async function databaseMisfit(
+export async function serverIncompatibility(
   engine: DatabaseEngine,
   directory: string,
   deadline: Deadline,
@@ -81,7 +81,7 @@ export async function databaseMisfit(
  * The files of xCAT's database that do not move with the management node. Before the set-up: those that would not.
  * `directory` is the shared one, once it holds the data. @throws Failure `db-*`, `storage-*`.
  */
-export async function databaseFilesOutside(
+export async function findUnsharedFiles(
   settings: Settings | undefined,
   directory: string | undefined,
   isActive: boolean,
@@ -90,7 +90,7 @@ export async function databaseFilesOutside(
   const engine = settings?.database ?? parseCfgloc(await readCfgloc(deadline)).engine;
   if (engine === 'other') return [];
   const sharedPaths = settings?.attachments.map(({ path }) => path) ?? standardPaths(engine);
-  return filesOutside({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
+  return unsharedFiles({ engine, sharedPaths, directory, isLocal: isActive || directory === undefined }, deadline);
 }
 
 /**

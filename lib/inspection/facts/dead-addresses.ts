@@ -1,6 +1,6 @@
 import { readHosts, shortName } from '../../host/names/hosts-file';
 import { namesOfAddress } from '../../host/names/name-service';
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import { isIPv4, sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { run } from '../../host/programs/run';
@@ -12,13 +12,13 @@ import type { Addressing } from '../../xcat/references/addressing';
 import { bootFilePaths, bootFilesText, findBootFiles } from '../../xcat/references/boot-files';
 import { cellTexts } from '../../xcat/references/change';
 import { nodesOf } from '../../xcat/references/defaults';
-import { enabledRows, exchangedAttributes, type TableRows } from '../../xcat/references/rows';
+import { attributesToReplace, enabledRows, type TableRows } from '../../xcat/references/rows';
 
 interface ActiveSite {
   readonly tables: TableRows;
   readonly addressing: Addressing;
   readonly records: readonly NodeRecord[];
-  readonly held: readonly HeldAddress[];
+  readonly held: readonly NicAddress[];
   /** The addresses of the cluster's resources. Other checks report one that is stopped. */
   readonly registered: readonly string[];
   /** The paths that move with the management node. */
@@ -30,7 +30,7 @@ interface ActiveSite {
  * those that the set-up has recorded, and those from which nodes boot. Only a host on this node's own link has to answer, so a boot server
  * behind a router counts as alive. @throws Error.
  */
-export async function deadAddresses(site: ActiveSite, deadline: Deadline) {
+export async function obsoleteAddresses(site: ActiveSite, deadline: Deadline) {
   const { tables, addressing, records, held, registered, shared } = site;
   const bootPlaces = bootFilePaths(tables, shared);
   const configurations = siteConfigurations(siteOf(tables.site ?? [])).filter(({ state }) => state === 'serving');
@@ -55,7 +55,7 @@ export async function deadAddresses(site: ActiveSite, deadline: Deadline) {
     const namedBy = [
       ...configurations.flatMap((one) => [...readdressedFiles(one, exchange).keys()]),
       ...(files.length > 0 ? [bootFilesText(files, tables)] : []),
-      ...cellTexts(exchangedAttributes(tables, exchange)),
+      ...cellTexts(attributesToReplace(tables, exchange)),
     ];
     return namedBy.length > 0 ? [{ ip, namedBy }] : [];
   };

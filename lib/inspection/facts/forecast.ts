@@ -2,7 +2,7 @@ import { groupId } from '../../cluster/configuration/model';
 import { inspectDevices } from '../../cluster/fencing/traits';
 import { storageIds } from '../../cluster/state/dependencies';
 import { moveConstraints } from '../../cluster/state/group';
-import { essentialIds } from '../../cluster/state/probes';
+import { requiredPrimitiveIds } from '../../cluster/state/probes';
 import { isStarted, type ResourceStatus } from '../../cluster/state/situation';
 import type { Finding } from '../../findings/finding';
 import { readLocalFile } from '../../host/files/local-file';
@@ -10,11 +10,11 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { allNodes, findConstraint, findResource, isDisabled, type XmlElement } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
-import type { KnownTraits } from '../../pacemaker/fencing/devices';
+import type { PropertiesById } from '../../pacemaker/fencing/devices';
 import { type Scenario, simulate } from '../../pacemaker/scheduler';
 import { queryVotes, type Votes } from '../../pacemaker/votequorum';
 import { type Fact, fact, valueIfKnown } from '../fact';
-import { notSetUpFinding, type Suspect, suspects } from '../rules/placement-causes';
+import { notSetUpFinding, type PossibleCause, possibleCauses } from '../rules/placement-causes';
 import { isAvailable } from '../rules/replication';
 import type { Cluster } from './cluster';
 
@@ -31,26 +31,26 @@ export interface SimulationResult {
 }
 
 /** The answers of the scheduler and of votequorum, for the loss of the active node or for a planned move. */
-export interface Forecast {
+export interface Simulation {
   readonly outcomeOn: (node: string) => Fact<SimulationResult>;
   /** What it takes to judge fencing and quorum, which a planned move does not depend on. */
-  readonly loss?: Loss;
+  readonly loss?: NodeLoss;
 }
 
-export interface Loss {
+export interface NodeLoss {
   readonly node: string;
   readonly votes: Votes | undefined;
   /** The text of corosync.conf. */
   readonly corosync: string;
-  readonly traits: KnownTraits;
+  readonly traits: PropertiesById;
 }
 
 /** Simulates the loss of the active node. Undefined if no node is active. Never throws. */
-export async function forecastLoss(
+export async function simulateNodeLoss(
   cluster: Cluster,
   deadline: Deadline,
-  traits: Promise<Fact<KnownTraits>> = fact(() => inspectDevices(cluster.cib))(),
-): Promise<Forecast | undefined> {
+  traits: Promise<Fact<PropertiesById>> = fact(() => inspectDevices(cluster.cib))(),
+): Promise<Simulation | undefined> {
   const node = cluster.situation.activeNode;
   if (node === undefined) return undefined;
   const [outcomeOn, votes] = await Promise.all([
@@ -65,7 +65,7 @@ export async function forecastLoss(
 export type Move = ({ readonly from: string } | { readonly to: readonly string[] }) & { readonly isHeld?: boolean };
 
 /** Simulates a planned move, which begins by clearing what earlier moves have left. Never throws. */
-export async function forecastMove(cluster: Cluster, move: Move, deadline: Deadline): Promise<Forecast> {
+export async function simulateMove(cluster: Cluster, move: Move, deadline: Deadline): Promise<Simulation> {
   const removed = moveConstraints(cluster.cib).flatMap(({ id }) => findConstraint(cluster.cib, id) ?? []);
   const trial = (node: string, score: string): Trial => ({
     removed,
@@ -119,11 +119,11 @@ async function outcome(cluster: Cluster, node: string, trial: Trial, deadline: D
   if (found.missing.length === 0) return { ...found, causes: [] };
   // The verdict does not depend on the causes, so the search for them gets only half of the time.
   const limit = deadline.within(deadline.remaining() / 2);
-  const helps = async (some: readonly Suspect[]) => {
+  const helps = async (some: readonly PossibleCause[]) => {
     const elements = some.flatMap((one) => one.elements);
     return (await play(cluster, node, trial, elements, limit)).missing.length === 0;
   };
-  const guilty = await necessary(suspects(cluster, node), helps).catch(() => []);
+  const guilty = await necessary(possibleCauses(cluster, node), helps).catch(() => []);
   return { ...found, causes: guilty.map(({ finding }) => finding) };
 }
 
@@ -147,7 +147,7 @@ async function play(
 /** The storage is left out: it may run elsewhere, and the group does not start without it. */
 function missingOn({ cib, situation }: Cluster, node: string, resources: readonly ResourceStatus[]): string[] {
   const storage = storageIds(cib);
-  const following = essentialIds(cib).filter((id) => {
+  const following = requiredPrimitiveIds(cib).filter((id) => {
     const element = findResource(cib, id);
     return element && !isDisabled(element) && !storage.includes(id);
   });

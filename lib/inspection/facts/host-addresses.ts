@@ -1,11 +1,11 @@
-import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
+import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
 import { staticHostname } from '../../host/names/static-hostname';
-import { heldAddresses } from '../../host/network/addresses';
+import { nicAddresses } from '../../host/network/addresses';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { type Addressing, type PairNetwork, pairAddressing } from '../../xcat/references/addressing';
 import { siteValue, type TableRows } from '../../xcat/references/rows';
@@ -27,20 +27,20 @@ export function clusterAddresses(cib: Cib): string[] {
 }
 
 /** This host's addresses and /etc/hosts, as they are now. Throws system errors. */
-export async function pairHere(
+export async function readPairNetwork(
   virtual: PairNetwork['virtual'],
   tables: TableRows,
   deadline: Deadline,
 ): Promise<PairNetwork> {
   const domain = siteValue(tables, 'domain');
-  const hostName = attachedSet() || isHostnameFixed() ? currentHostname() : undefined;
-  return { virtual, held: await heldAddresses(deadline), hosts: readHosts(), domain, hostName };
+  const hostName = usedDataSet() || isHostnamePinned() ? currentHostname() : undefined;
+  return { virtual, held: await nicAddresses(deadline), hosts: readHosts(), domain, hostName };
 }
 
 /** Which addresses and names belong to a single host, and the virtual ones that replace them. Throws system errors. */
-export async function addressingHere(hosts: Hosts, tables: TableRows, deadline: Deadline): Promise<Addressing> {
+export async function readAddressing(hosts: Hosts, tables: TableRows, deadline: Deadline): Promise<Addressing> {
   const { virtual, nodes, records } = hosts;
-  const pair = await pairHere(virtual, tables, deadline);
+  const pair = await readPairNetwork(virtual, tables, deadline);
   const isFixed = (ip: string) => !hosts.clusterAddresses.includes(ip);
   const addresses = [
     ...records.flatMap((record) => record.addresses?.map(({ ip }) => ip) ?? []),

@@ -1,21 +1,21 @@
 import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { agentDefinitions } from '../../cluster/configuration/resources';
-import type { Situation } from '../../cluster/state/situation';
+import type { ClusterStatus } from '../../cluster/state/situation';
 import { databaseFor } from '../../database/engines';
 import { configuredExports } from '../../host/exports';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { currentHostname, isHostnameFixed } from '../../host/names/hostname';
+import { currentHostname, isHostnamePinned } from '../../host/names/hostname';
 import { readHosts } from '../../host/names/hosts-file';
-import { hostsEncodingProblem, isInPlace, missingSettingText, nameSettings } from '../../host/names/name-service';
+import { hostsEncodingProblem, isApplied, missingSettingText, nameSettings } from '../../host/names/name-service';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { listeningPorts } from '../../host/network/ports';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
 import { strayMountTexts } from '../../host/storage/attaching';
-import { type Attachment, attachmentState, keptNewerDirectories } from '../../host/storage/attachment';
+import { attachmentState, type SharedPath, unsharedContentDirs } from '../../host/storage/attachment';
 import { freeSpace } from '../../host/storage/directory';
 import { localSubmounts } from '../../host/storage/local-tree';
 import { sharedStorage } from '../../host/storage/storage';
@@ -24,18 +24,18 @@ import { bootUnits } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { corosyncConf, hasQuorumDevice } from '../../pacemaker/corosync';
-import { pendingRejection } from '../../services/actions/review-config';
+import { pendingConfigRejection } from '../../services/actions/review-config';
 import { unreadableFiles } from '../../services/boot-access';
 import { catalogue } from '../../services/catalogue';
-import { notesOf } from '../../services/faults/notes';
+import { diagnosesOf } from '../../services/faults/notes';
 import { currentServices, serviceProblem } from '../../services/monitor/processes';
-import { roleIsExported } from '../../services/nfs/service';
-import { latestSite, type Running, running } from '../../services/running';
+import { exportsSharedPaths } from '../../services/nfs/service';
+import { latestSite, type StartedState, startedState } from '../../services/running';
 import { ownedUnitNames } from '../../services/selection';
 import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
-import { uncollectedFiles } from '../../xcat/records/listings';
-import { attachObstacle } from './local-path';
+import { unmergedFilesText } from '../../xcat/records/listings';
+import { whyPathCannotBeShared } from './local-path';
 import type { Settings } from './settings';
 
 /** The agents that are not installed on this node. */
@@ -50,7 +50,7 @@ export async function unitFacts(database: DatabaseEngine, deadline: Deadline) {
   const atBoot = bootUnits(database);
   // On Debian an umbrella unit starts the database servers. Only that unit is enabled by hand; a generator enables the others.
   const names = [...new Set([...atBoot, ...databaseFor(database).runningUnits()])];
-  const maintained = ownedUnitNames(running.all().flatMap(({ services }) => services));
+  const maintained = ownedUnitNames(startedState.all().flatMap(({ services }) => services));
   return Promise.all(
     names.map(async (unit) => ({
       unit,
@@ -87,7 +87,7 @@ export async function timeFacts(deadline: Deadline) {
 const ownDirectory = '/var/lib/xcatha';
 
 /** The free space in the local directories that a management node writes to. @throws Failure as runOk. */
-export function localRoom(deadline: Deadline) {
+export function localFreeSpace(deadline: Deadline) {
   const places = ['/run', '/tmp', existsSync(ownDirectory) ? ownDirectory : '/var/lib', '/var/log', '/etc'];
   return Promise.all(
     places.map(async (path) => {
@@ -166,15 +166,15 @@ function filesIn(places: readonly string[]): string[] {
  */
 export function pathFacts({ attachments, attach }: Settings) {
   return attachments.map((attachment) => {
-    const obstacle = attachObstacle(attachment, attach);
+    const obstacle = whyPathCannotBeShared(attachment, attach);
     const { path } = attachment;
     const mounts = strayMountTexts(currentAttachments().find((one) => one.path === path) ?? attachment);
-    const uncollected = uncollectedFiles(path);
+    const uncollected = unmergedFilesText(path);
     return {
       ...attachment,
       ...(uncollected !== undefined && { uncollected }),
       state: attachmentState(attachment),
-      newer: keptNewerDirectories(path),
+      newer: unsharedContentDirs(path),
       obstacle,
       mounts,
     };
@@ -186,7 +186,7 @@ export function pathFacts({ attachments, attach }: Settings) {
  * shared `directory` cannot be seen from here, the node's own disks are taken to be such.
  */
 export async function coveredMounts(
-  attachments: readonly Attachment[],
+  attachments: readonly SharedPath[],
   directory: string | undefined,
   deadline: Deadline,
 ) {
@@ -202,10 +202,10 @@ export async function coveredMounts(
 }
 
 /** Finds another host that answers for the virtual address. Skipped while the group runs on another node, which is meant to answer. */
-export async function otherHolder(
+export async function findDuplicateAddress(
   { ip, nic }: Settings,
   isActive: boolean,
-  situation: Situation | undefined,
+  situation: ClusterStatus | undefined,
   deadline: Deadline,
 ): Promise<string | undefined> {
   const isFree = situation?.resources.every(({ nodes }) => nodes.length === 0) ?? false;
@@ -222,13 +222,13 @@ export function nameFacts(settings: Settings | undefined) {
   const names = {
     hosts: readHosts(),
     hostname: currentHostname(),
-    isFixed: isHostnameFixed(),
+    isFixed: isHostnamePinned(),
     ...(misread && { misread }),
   };
   if (!settings) return { ...names, lost: [] };
   const { ip, hostname, setHostname, setNameserver } = settings;
   const wanted = nameSettings(ip, setHostname ? hostname : undefined, setNameserver);
-  return { ...names, lost: wanted.filter((setting) => !isInPlace(setting)).map(missingSettingText) };
+  return { ...names, lost: wanted.filter((setting) => !isApplied(setting)).map(missingSettingText) };
 }
 
 const checkersMs = 20_000;
@@ -237,13 +237,13 @@ const checkersMs = 20_000;
 export async function serviceFacts() {
   const listening = listeningPorts();
   const deadline = Deadline.in(checkersMs);
-  const factsOf = (resource: string, known: Running) => {
+  const factsOf = (resource: string, known: StartedState) => {
     const site = latestSite(known);
     return currentServices(known).map(async (service) => {
       const { name, units } = service;
       const loss = serviceProblem(service, { ...known, site }, listening);
-      const { down, unanswered, refusal, replaced } = notesOf(resource)[name] ?? {};
-      const rejection = loss && down ? down : await pendingRejection(service, site, deadline, refusal);
+      const { down, unanswered, refusal, replaced } = diagnosesOf(resource)[name] ?? {};
+      const rejection = loss && down ? down : await pendingConfigRejection(service, site, deadline, refusal);
       const unserved = loss ? undefined : (unanswered ?? (await unreadableFiles(service, site, deadline)));
       // Until a monitor has found the cause of a loss, both are shown.
       const problems = [down ? undefined : loss, rejection ?? unserved].flatMap((one) => one?.message ?? []);
@@ -251,8 +251,8 @@ export async function serviceFacts() {
     });
   };
   const facts = await Promise.all(
-    running.resources().flatMap((resource) => {
-      const known = running.recall(resource);
+    startedState.resources().flatMap((resource) => {
+      const known = startedState.recall(resource);
       return known ? factsOf(resource, known) : [];
     }),
   );
@@ -261,8 +261,8 @@ export async function serviceFacts() {
 }
 
 /** The exported paths of the shared data whose file handles would differ on the other node; undefined if none is exported. */
-export function exportsWithoutFsid(attachments: readonly Attachment[]): string[] | undefined {
-  if (!roleIsExported()) return undefined;
+export function exportsWithoutFsid(attachments: readonly SharedPath[]): string[] | undefined {
+  if (!exportsSharedPaths()) return undefined;
   const shared = attachments.flatMap((one) => [one.path, one.source]);
   const without = configuredExports().filter(({ options }) => !options.some((option) => option.startsWith('fsid=')));
   return [...new Set(without.map(({ path }) => path))].filter((path) => isBelow(path, shared));

@@ -1,8 +1,8 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
-import { checkAttachable } from '../../host/storage/attaching';
-import type { AttachMode, Attachment } from '../../host/storage/attachment';
-import { isNetworkMount, mountOf, pathBehindLinks, readMounts } from '../../host/storage/mounts';
+import { checkPathCanBeShared } from '../../host/storage/attaching';
+import type { AttachMode, SharedPath } from '../../host/storage/attachment';
+import { isNetworkMount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import { messageOf } from '../../ocf/failure';
 
 /** A path of this node that is not attached. */
@@ -21,7 +21,7 @@ export interface LocalPath {
 export function localPath(path: string): LocalPath {
   const all = readMounts();
   const mounts = all.map(({ mountPoint }) => mountPoint).filter((mountPoint) => isBelow(mountPoint, [path]));
-  const home = mountOf(all, pathBehindLinks(all, path));
+  const home = mountOf(all, resolveSymlinks(all, path));
   if (home && isNetworkMount(home)) return { path, kind: 'other', real: path, remoteType: home.type, mounts };
   if (!existsSync(path)) return { path, kind: 'absent', real: path, mounts };
   const stats = statSync(path);
@@ -30,9 +30,9 @@ export function localPath(path: string): LocalPath {
 }
 
 /** Why the shared data cannot be attached at a path, if it cannot. */
-export function attachObstacle(attachment: Attachment, mode: AttachMode): string | undefined {
+export function whyPathCannotBeShared(attachment: SharedPath, mode: AttachMode): string | undefined {
   try {
-    checkAttachable(attachment, mode);
+    checkPathCanBeShared(attachment, mode);
     return undefined;
   } catch (error) {
     return messageOf(error);

@@ -1,13 +1,13 @@
-import { isInPlace, nameSettings } from '../../host/names/name-service';
+import { isApplied, nameSettings } from '../../host/names/name-service';
 import { resolvFile } from '../../host/names/resolver';
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { resolvConfOverride } from '../../host/network/network-manager';
 import { type NetworkdLink, networkdLink } from '../../host/network/networkd';
 import { type Settings, virtualAddressesOf } from './settings';
 
 /** The interfaces of the virtual addresses that systemd-networkd manages. Throws system errors. */
-export function networkdLinks(settings: Settings, held: readonly HeldAddress[]): NetworkdLink[] {
+export function networkdLinks(settings: Settings, held: readonly NicAddress[]): NetworkdLink[] {
   const nics = virtualAddressesOf(settings).flatMap(
     ({ ip, nic }) => held.find((address) => sameIp(address.ip, ip))?.nic ?? nic ?? [],
   );
@@ -15,13 +15,13 @@ export function networkdLinks(settings: Settings, held: readonly HeldAddress[]):
 }
 
 /** Why xcat-vip cannot make the virtual address the first name server of this node, or keep it so. */
-export type ResolverObstacle = { readonly keeper: string } | { readonly override: string };
+export type ResolvConfConflict = { readonly keeper: string } | { readonly override: string };
 
 /** Throws system errors. */
-export function resolverObstacle({ ip, setNameserver }: Settings): ResolverObstacle | undefined {
+export function resolvConfConflict({ ip, setNameserver }: Settings): ResolvConfConflict | undefined {
   const setting = nameSettings(ip, undefined, setNameserver).find(({ where }) => where === resolvFile);
   if (!setting) return undefined;
-  if (setting.keeper !== undefined) return isInPlace(setting) ? undefined : { keeper: setting.keeper };
+  if (setting.keeper !== undefined) return isApplied(setting) ? undefined : { keeper: setting.keeper };
   const override = resolvConfOverride();
   return override === undefined ? undefined : { override };
 }

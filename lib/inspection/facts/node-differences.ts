@@ -1,14 +1,14 @@
-import { guarded, type Remedy, remedy } from '../../findings/remedy';
+import { guardedCommand, type Remedy, remedy } from '../../findings/remedy';
 import type { Accounts } from '../../host/accounts';
-import { pruning } from '../../host/files/find';
+import { pruneArguments } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { pseudoPathsIn } from '../../host/storage/submounts';
 import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
 import type { OwnAddress } from '../../xcat/records/node-record';
-import type { FileOwners, NamedInterfaces } from '../../xcat/records/origin';
-import { type Host, hostNaming } from '../../xcat/references/host-naming';
+import type { FileOwners, TableInterfaces } from '../../xcat/records/origin';
+import { type Host, hostNameTests } from '../../xcat/references/host-naming';
 
 type AccountsOfNode = { readonly node: string; readonly accounts: Accounts };
 
@@ -24,15 +24,15 @@ export interface Difference {
  * Returns the command that lists the UIDs and GIDs of the files below `paths`, down to `depth`. It skips pseudo file systems, and compute
  * node images (rootimg), whose IDs refer to the image's own accounts.
  */
-export function ownersCommand(paths: readonly string[], depth?: number): string[] {
+export function findOwnersCommand(paths: readonly string[], depth?: number): string[] {
   const down = depth === undefined ? [] : ['-maxdepth', String(depth)];
   const notRoots = ['(', '!', '-uid', '0', '-o', '!', '-gid', '0', ')'];
   const pseudo = paths.flatMap((path) => pseudoPathsIn(path).map((below) => path + below));
-  const pruned = [...pruning(pseudo), '-name', 'rootimg', '-prune', '-o'];
+  const pruned = [...pruneArguments(pseudo), '-name', 'rootimg', '-prune', '-o'];
   return ['find', '-H', ...paths, ...down, ...pruned, ...notRoots, '-printf', '%U %G\\n'];
 }
 
-/** Parses the output of `ownersCommand`. */
+/** Parses the output of `findOwnersCommand`. */
 export function parseOwners(printed: string): FileOwners {
   const pairs = [...new Set(printed.split('\n'))].flatMap((line) => {
     const [, user, group] = /^(\d+) (\d+)$/.exec(line) ?? [];
@@ -86,7 +86,7 @@ export function accountDifferences(
         const files = `find ${places} -xdev ${test} ${own} -exec ${give} ${word} {} +`;
         // Elsewhere, or later, the files with the old id may be those of another account.
         const hasOldId = `[ "$(getent ${table} ${word} | cut -d: -f3)" = ${own} ]`;
-        return remedy`on ${one.node}: ${guarded(hasOldId, `${change} ${wanted} ${word} && ${files}`, `${name} is not ${own} here`)}`;
+        return remedy`on ${one.node}: ${guardedCommand(hasOldId, `${change} ${wanted} ${word} && ${files}`, `${name} is not ${own} here`)}`;
       });
       const whose = `${kind.slice(0, -1)} ${number}, who owns files there, is ${name} on ${first?.node}`;
       return [{ text: `${whose} and ${said.join(', ')}`, advice: commands }];
@@ -102,7 +102,7 @@ function freeId(like: number, taken: ReadonlySet<number>): number {
   return number;
 }
 
-export function namedInterfaces(site: readonly Row[], networks: readonly Row[]): NamedInterfaces {
+export function tableInterfaces(site: readonly Row[], networks: readonly Row[]): TableInterfaces {
   const local = networks.flatMap(({ mgtifname = '' }) => (mgtifname === '' || isRemote(mgtifname) ? [] : [mgtifname]));
   const said = (name: string) => site.find(({ key }) => key === name)?.value;
   const dns = said('dnsinterfaces');
@@ -120,12 +120,12 @@ function isRemote(name: string): boolean {
  * which match every node.
  */
 export function interfaceDifferences(
-  { dhcp, dns = '', networks }: NamedInterfaces,
+  { dhcp, dns = '', networks }: TableInterfaces,
   nodes: readonly Host[],
   hostname: string | undefined,
   ip = '',
 ): Difference[] {
-  const { isVirtual, isHost } = hostNaming({}, [{ ip, hostname }], new Map());
+  const { isVirtual, isHost } = hostNameTests({}, [{ ip, hostname }], new Map());
   const isFor = ({ whose }: InterfaceEntry, host: Host) =>
     whose === undefined || isVirtual(whose) || isHost(host, whose);
   const ofNetworks = [{ whose: undefined, names: networks }];

@@ -3,7 +3,7 @@ import { databaseFor } from '../../database/engines';
 import { filesIn, readLocalFile } from '../../host/files/local-file';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Deadline } from '../../ocf/deadline';
-import { roleStateIn } from '../../role-state/role-state';
+import { savedStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { cfglocFile, parseCfgloc } from '../../xcat/cfgloc';
 import { type Row, readTable, readTableFile, type SiteTable, siteOf, unknownSite } from '../../xcat/client';
@@ -29,7 +29,7 @@ const queryLimitMs = 30_000;
 /**
  * Summarises this node's own xCAT. Returns undefined if the tables cannot be read, as with a database server and no xcatd. Changes nothing.
  */
-export async function inventoryHere(
+export async function localInventory(
   engine: DatabaseEngine | 'other',
   deadline: Deadline,
 ): Promise<Inventory | undefined> {
@@ -62,28 +62,28 @@ export function inventoryText(inventory: Inventory | undefined): string {
   return `${nodes === 0 ? 'no node' : nodes === 1 ? '1 node' : `${nodes} nodes`} defined${tables}${when}`;
 }
 
-export function engineHere(): DatabaseEngine | 'other' {
+export function localDatabaseEngine(): DatabaseEngine | 'other' {
   return parseCfgloc(readLocalFile(cfglocFile) ?? null).engine;
 }
 
 /** A table of the xCAT on this node, through xcatd or without it. @throws Error where its database is stopped; Failure as readTable. */
-export async function readOwnTable(table: string, deadline: Deadline): Promise<Row[]> {
+export async function readLocalTable(table: string, deadline: Deadline): Promise<Row[]> {
   const limit = deadline.within(queryLimitMs);
   if (unitProcesses(xcatdUnit).length > 0) return readTable(table, limit);
-  const engine = engineHere();
+  const engine = localDatabaseEngine();
   if (engine === 'sqlite' || (engine !== 'other' && databaseFor(engine).runningUnits().length > 0))
     return readTableFile(table, limit);
   throw new Error("xCAT's database does not run on this node");
 }
 
 /** The settings of this node's xCAT, or its defaults if it does not answer. */
-export function ownSite(): Promise<SiteTable> {
-  return readOwnTable('site', Deadline.in(queryLimitMs)).then(siteOf, () => unknownSite);
+export function localSite(): Promise<SiteTable> {
+  return readLocalTable('site', Deadline.in(queryLimitMs)).then(siteOf, () => unknownSite);
 }
 
 /** The settings of the site table: as saved on the shared `directory`, or without one, those of this node's xCAT. @throws as above. */
 export async function siteSettings(directory: string | undefined, deadline: Deadline): Promise<SiteTable> {
   return directory === undefined
-    ? siteOf(await readOwnTable('site', deadline))
-    : readSavedSite(roleStateIn(directory, deadline));
+    ? siteOf(await readLocalTable('site', deadline))
+    : readSavedSite(savedStateIn(directory, deadline));
 }

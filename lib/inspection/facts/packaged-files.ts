@@ -3,7 +3,7 @@ import { debFiles, type PackagedFile, rpmFiles } from '../../host/packages';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { thisDistribution } from '../../xcat/distribution';
-import { servedPaths } from '../../xcat/layout';
+import { bootFileDirs } from '../../xcat/layout';
 import { NotApplicable } from '../fact';
 
 /** xCAT's own packages, and those of its boot loaders, such as grub2-xcat and xnba-undi. */
@@ -17,7 +17,7 @@ const limitMs = 20_000;
  */
 export async function packagedFileFacts(directory: string, deadline: Deadline, family = thisDistribution().family) {
   const files = await xcatPackageFiles(deadline, family);
-  if (files.length === 0) throw new NotApplicable(`no xCAT package has files in ${servedPaths.join(' or ')}`);
+  if (files.length === 0) throw new NotApplicable(`no xCAT package has files in ${bootFileDirs.join(' or ')}`);
 
   /** The first word of the line that a program prints for each file, by path. It prints none for a missing file. */
   const ask = async (command: readonly string[], about: readonly PackagedFile[]): Promise<[string, string][]> => {
@@ -45,5 +45,5 @@ export async function xcatPackageFiles(
   family = thisDistribution().family,
 ): Promise<PackagedFile[]> {
   const all = [...debFiles(xcatPackages), ...(family === 'debian' ? [] : await rpmFiles(xcatPackages, deadline))];
-  return all.filter(({ path }) => isBelow(path, servedPaths));
+  return all.filter(({ path }) => isBelow(path, bootFileDirs));
 }

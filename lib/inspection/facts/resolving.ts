@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { namesIn, readLocalFile } from '../../host/files/local-file';
-import { isGivenToResolved, nameserversOf, resolvFile } from '../../host/names/resolver';
-import type { HeldAddress } from '../../host/network/addresses';
+import { listDir, readLocalFile } from '../../host/files/local-file';
+import { isResolvedUpstream, nameserversOf, resolvFile } from '../../host/names/resolver';
+import type { NicAddress } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { askNameServer, primaryServerOf } from '../../host/network/service-requests';
 import { listeningSockets } from '../../host/network/sockets';
@@ -11,9 +11,9 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt, Failure } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
-import { running } from '../../services/running';
+import { startedState } from '../../services/running';
 import { isEnabled, type SiteTable } from '../../xcat/client';
-import { readOwnTable } from './own-xcat';
+import { readLocalTable } from './own-xcat';
 
 /** What queries on the active node show. */
 export interface ResolvingFacts {
@@ -26,21 +26,21 @@ export interface ResolvingFacts {
   readonly isGivenToResolved: boolean;
 }
 
-export const loopAdvice =
+export const dnsLoopRemedy =
   "put your site's name servers in its place, in site.forwarders and in named.conf, and run rndc reconfig; or for a dnsmasq, put no-resolv and server= lines into /etc/dnsmasq.conf on both hosts, and restart it";
 
 /** Undefined if no name server at `ip` serves xCAT's domain. @throws Failure `timeout`; Error if the cluster's named fails. */
 export async function resolvingFacts(
   ip: string,
   site: SiteTable,
-  held: readonly HeldAddress[],
+  held: readonly NicAddress[],
   deadline: Deadline,
 ): Promise<ResolvingFacts | undefined> {
   const { domain } = site;
   const primary = domain && (await primaryServerOf(domain, ip, deadline));
   const unfinished = new Failure('timeout', `the queries for ${domain} did not finish in time`);
   if (domain && !primary && deadline.passed()) throw unfinished;
-  const isExpected = running.all().some(({ services }) => services.some(({ name }) => name === 'named'));
+  const isExpected = startedState.all().some(({ services }) => services.some(({ name }) => name === 'named'));
   if (domain && !primary && isExpected && !(await askNameServer(ip, domain, deadline)))
     throw new Error(`the name server at ${ip} gives no answer for ${domain}, see services-running`);
   if (!primary) return undefined;
@@ -58,20 +58,20 @@ export async function resolvingFacts(
   const isReached = await reachesNamed();
   // A missing answer means something only while named itself still answers in time.
   if ((!isReached || loops.length > 0) && !(await reachesNamed(ip))) throw unfinished;
-  return { domain, reachesNamed: isReached, loops, isGivenToResolved: isGivenToResolved(ip) };
+  return { domain, reachesNamed: isReached, loops, isGivenToResolved: isResolvedUpstream(ip) };
 }
 
 /**
  * Warns of the loops that will begin once /etc/resolv.conf lists the virtual address. If named's configuration is not kept, makedns will
  * take the forwarders from the site table. @throws Failure as runOk.
  */
-export async function loopWarnings(site: SiteTable, keepsNamedConf: boolean, deadline: Deadline): Promise<string[]> {
+export async function dnsLoopWarnings(site: SiteTable, keepsNamedConf: boolean, deadline: Deadline): Promise<string[]> {
   if (site.externalDns) return [];
-  const rows = keepsNamedConf ? [] : await readOwnTable('site', deadline).catch(() => []);
+  const rows = keepsNamedConf ? [] : await readLocalTable('site', deadline).catch(() => []);
   const ofTable = wordsOf(rows.filter(isEnabled).find(({ key }) => key === 'forwarders')?.value);
   return (await resolvConfReaders(keepsNamedConf ? forwardersIn(readNamedConf(site)) : ofTable, deadline)).map(
     (forwarder) =>
-      `named forwards to the dnsmasq at ${forwarder}, which will find the virtual address in ${resolvFile} and forward back, so queries for outside names can time out; ${loopAdvice}`,
+      `named forwards to the dnsmasq at ${forwarder}, which will find the virtual address in ${resolvFile} and forward back, so queries for outside names can time out; ${dnsLoopRemedy}`,
   );
 }
 
@@ -91,7 +91,7 @@ async function resolvConfReaders(forwarders: readonly string[], deadline: Deadli
 
 /** dnsmasq cannot print its settings. NetworkManager starts it with --no-resolv, and Debian's resolvconf with a file of its own. */
 function readsResolvConf(pid: number): boolean {
-  const files = ['/etc/dnsmasq.conf', ...namesIn('/etc/dnsmasq.d').map((name) => join('/etc/dnsmasq.d', name))];
+  const files = ['/etc/dnsmasq.conf', ...listDir('/etc/dnsmasq.d').map((name) => join('/etc/dnsmasq.d', name))];
   const options = commandLine(pid).replaceAll(' -R', ' --no-resolv').replace(/ -r ?/g, ' --resolv-file=').split(' --');
   const settings = [...options, ...files.map((file) => attempt(() => readLocalFile(file), 'EISDIR'))].join('\n');
   const named = [...settings.matchAll(/^\s*resolv-file\s*[= ]\s*(\S+)/gm)].map(([, file]) => file);

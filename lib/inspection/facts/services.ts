@@ -7,35 +7,35 @@ import { isInstalled } from '../../host/programs/run';
 import { installedUnit } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
-import type { Attachment } from '../../host/storage/attachment';
+import type { SharedPath } from '../../host/storage/attachment';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
 import { kea } from '../../services/dhcp/kea';
-import { hasExportsMark, nfs, rolePaths } from '../../services/nfs/service';
+import { allSharedPaths, editedExports, nfs } from '../../services/nfs/service';
 import { packageOf } from '../../services/packages';
 import { installedServices, missingServices } from '../../services/required/required-services';
-import { configuredServices, roleServices } from '../../services/required/role-services';
-import { isStarting, running } from '../../services/running';
+import { configuredServices, managedServices } from '../../services/required/role-services';
+import { isStarting, startedState } from '../../services/running';
 import { hasFlushHook } from '../../services/xcatd/flush-hook';
-import { xcatdTitles } from '../../services/xcatd/service';
+import { xcatdPsTitles } from '../../services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
 import { isEnabled, siteOf } from '../../xcat/client';
 import { unitNames } from '../../xcat/distribution';
 import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
-import { readOwnTable } from './own-xcat';
+import { readLocalTable } from './own-xcat';
 
 /** Undefined if the group is not registered or its services are not known. `directory`: the shared directory, if this node can read it. */
-export async function roleServiceFacts(
+export async function serviceListFacts(
   cluster: Cluster | undefined,
   directory: string | undefined,
   deadline: Deadline,
 ) {
   const parameters = cluster && registeredParameters(cluster.cib);
-  const services = parameters && (await roleServices(parameters, cluster.situation.activeNode, directory, deadline));
+  const services = parameters && (await managedServices(parameters, cluster.situation.activeNode, directory, deadline));
   if (!services) return undefined;
-  const expected = [...services.running, ...running.all().flatMap(({ missing = [] }) => missing)];
+  const expected = [...services.running, ...startedState.all().flatMap(({ missing = [] }) => missing)];
   return {
     /** The services that the management node runs, on whichever node. */
     running: services.running,
@@ -45,9 +45,9 @@ export async function roleServiceFacts(
 }
 
 /** What protects recent writes from a power cut. Undefined unless the cluster runs xcatd on this node. */
-export function flushingFacts() {
-  const listeners = findProcesses((title) => title.startsWith(xcatdTitles[0]));
-  if (listeners.length === 0 || isStarting() || !running.all().some(({ hostsRestored }) => hostsRestored))
+export function flushFacts() {
+  const listeners = findProcesses((title) => title.startsWith(xcatdPsTitles[0]));
+  if (listeners.length === 0 || isStarting() || !startedState.all().some(({ hostsRestored }) => hostsRestored))
     return undefined;
   return {
     /** xcatd flushes before it reports a command as done. */
@@ -57,13 +57,13 @@ export function flushingFacts() {
   };
 }
 
-/** The package of Kea's DDNS server, if this node's xCAT needs it and it is not installed. @throws as readOwnTable. */
+/** The package of Kea's DDNS server, if this node's xCAT needs it and it is not installed. @throws as readLocalTable. */
 export async function missingKeaDdns(deadline: Deadline): Promise<string | undefined> {
   const [server, ...others] = dhcpUnits('kea');
   if (server === undefined) throw new NotApplicable('Kea is not installed');
   const candidates = unitNames(kea.ddnsServer);
   if (others.some((unit) => candidates.includes(unit))) return undefined;
-  const rows = await readOwnTable('site', deadline);
+  const rows = await readLocalTable('site', deadline);
   const { dhcpBackend, externalDhcp } = siteOf(rows);
   const usesDdns = rows.filter(isEnabled).some(({ key, value }) => key === 'dnshandler' && value?.includes('ddns'));
   if (wantedDhcp(dhcpBackend) !== 'kea' || externalDhcp || !usesDdns)
@@ -79,7 +79,7 @@ const variants = ['named-chroot', 'named-sdb-chroot', 'named-sdb', 'named-pkcs11
  * The variants that run on this node or start at boot, and so would hold the port of the cluster's name server. Empty if the cluster runs
  * no name server, because of its parameters or `hasExternalDns`.
  */
-export async function namedVariantsInUse(
+export async function conflictingDnsUnits(
   cib: Cib | undefined,
   hasExternalDns: () => Promise<boolean>,
   deadline: Deadline,
@@ -94,11 +94,11 @@ export async function namedVariantsInUse(
 }
 
 /** This node's NFS server. Undefined where the management node exports nothing, as far as this node knows. Throws system errors. */
-export function nfsFacts(attachments: readonly Attachment[]) {
-  const places = [...rolePaths(), ...attachments.flatMap(({ path, source }) => [path, source])];
+export function nfsFacts(attachments: readonly SharedPath[]) {
+  const places = [...allSharedPaths(), ...attachments.flatMap(({ path, source }) => [path, source])];
   const paths = [...new Set(configuredExports().map(({ path }) => path))];
   const shared = paths.filter((path) => isBelow(path, places));
-  if (nfs.units().length === 0 || (shared.length === 0 && !hasExportsMark())) return undefined;
+  if (nfs.units().length === 0 || (shared.length === 0 && !editedExports())) return undefined;
   return {
     /** The paths in the exports files: those of the shared data, and the host's own. */
     shared,

@@ -5,11 +5,11 @@ import { trimSlash } from '../../host/files/paths';
 import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ip-address';
 import { readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
-import type { AttachMode, Attachment } from '../../host/storage/attachment';
+import type { AttachMode, SharedPath } from '../../host/storage/attachment';
 import { Journal } from '../../journal/journal';
 import { attempt } from '../../ocf/failure';
 import { parseBoolean, wordsOf } from '../../ocf/parameters';
-import { knownName } from '../../ocf/secrets';
+import { exemptFromMasking } from '../../ocf/secrets';
 import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
 import { currentAttachments } from '../../xcat/attached';
@@ -26,7 +26,7 @@ export interface Settings {
   readonly extraVips: readonly VirtualAddress[];
   readonly database: DatabaseEngine;
   readonly attach: AttachMode;
-  readonly attachments: readonly Attachment[];
+  readonly attachments: readonly SharedPath[];
   readonly setHostname: boolean;
   readonly setNameserver: boolean;
 }
@@ -69,7 +69,7 @@ function settingsOf(parameters: ReturnType<typeof parametersFor>): Omit<Settings
     ip: valueAt(vip, 'ip') ?? '',
     prefix: netmask === undefined ? undefined : prefixLength(netmask),
     nic: nic === undefined ? undefined : splitAlias(nic).nic,
-    hostname: knownName(valueAt(vip, 'hostname')),
+    hostname: exemptFromMasking(valueAt(vip, 'hostname')),
     database,
     attach: valueAt(shareddata, 'attach') === 'bind' ? 'bind' : 'symlink',
     // Prefer current attachments, which record the file system that they were made from.

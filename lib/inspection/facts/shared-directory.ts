@@ -8,9 +8,9 @@ import { readOwner } from '../../shared-data/owner';
 import { recordsDirectory, standardPaths } from '../../xcat/layout';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
-import { type FileOwners, type Origin, originFile } from '../../xcat/records/origin';
+import { type DataSetOrigin, dataSetOriginFile, type FileOwners } from '../../xcat/records/origin';
 import { NotApplicable } from '../fact';
-import { ownersCommand, parseOwners } from './node-differences';
+import { findOwnersCommand, parseOwners } from './node-differences';
 
 /** What is on the shared directory. */
 export type StorageFacts = Awaited<ReturnType<typeof storageFacts>>;
@@ -34,7 +34,7 @@ export async function storageFacts(directory: string, deadline: Deadline) {
     freeInodes: free.inodes,
     manifest,
     ...(unfinishedOn !== undefined && { unfinishedOn }),
-    origin: manifest && (await originFile(directory).read(deadline)),
+    origin: manifest && (await dataSetOriginFile(directory).read(deadline)),
     owner: isThere ? await readOwner(directory, deadline) : undefined,
     records: manifest ? await nodeRecords(directory, deadline) : [],
   };
@@ -63,14 +63,14 @@ const scanSeconds = '3';
  */
 export async function fileOwners(
   directory: string,
-  { origin, manifest }: { readonly origin?: Origin | undefined; readonly manifest?: Manifest | undefined },
+  { origin, manifest }: { readonly origin?: DataSetOrigin | undefined; readonly manifest?: Manifest | undefined },
   deadline: Deadline,
 ) {
   // The database's files are left out: each start changes their owner to the database account.
   const shares = manifest?.paths.filter((path) => !standardPaths(manifest.database).includes(path)) ?? [];
   const paths = [...shares, ...standardPaths('sqlite')].map((path) => join(directory, path));
   // Limit the scan's own run time: a child that overruns would be taken for hung storage.
-  const words = ['/usr/bin/timeout', scanSeconds, ...ownersCommand(paths, depth)];
+  const words = ['/usr/bin/timeout', scanSeconds, ...findOwnersCommand(paths, depth)];
   const seen = parseOwners((await sharedStorage(directory, deadline).run(words)).stdout);
   const both = (kind: keyof FileOwners) => [...new Set([...(origin?.owners[kind] ?? []), ...seen[kind]])];
   return { from: origin?.node, users: both('users'), groups: both('groups') };

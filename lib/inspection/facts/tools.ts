@@ -26,7 +26,7 @@ export const requiredTools: readonly Tool[] = [
 ];
 
 /** Without these the management node runs, but some faults go undetected, or a command refuses. */
-export const usefulTools: readonly Tool[] = [
+export const optionalTools: readonly Tool[] = [
   {
     names: ['arping'],
     purpose: 'finding another host with the virtual address, and announcing the address',
@@ -55,7 +55,7 @@ export function databaseTool(engine: DatabaseEngine): Tool {
 
 /** Whether each of these programs is installed, and whether the optional cluster shells crm and pcs are. */
 export function toolFacts(): Record<string, boolean> {
-  const tools = [...requiredTools, ...usefulTools, ...databaseEngines.map(databaseTool)];
+  const tools = [...requiredTools, ...optionalTools, ...databaseEngines.map(databaseTool)];
   const names = [...tools.flatMap((tool) => tool.names), 'crm', 'pcs'];
   return Object.fromEntries(names.map((name) => [name, isInstalled(name)]));
 }
@@ -70,7 +70,7 @@ const driverPackages = {
  * Perl's driver for a database server; xCAT's packages bring only SQLite's. DBI loads the one that the first `word` of cfgloc names, so
  * DBD::MariaDB does not replace DBD::mysql.
  */
-export function driverTool(engine: ServerEngine, word: string | undefined): Tool {
+export function dbiDriver(engine: ServerEngine, word: string | undefined): Tool {
   const ofMariadb = word === 'MariaDB' ? word : 'mysql';
   const driver = engine === 'postgresql' ? 'Pg' : ofMariadb;
   const purpose = `xCAT's connection to ${databaseServers[engine].title}`;

@@ -1,28 +1,28 @@
 import { databaseFor } from '../../database/engines';
-import { readLocalUnits, type Starters, startersOf } from '../../host/programs/unit-starters';
+import { activatorsOf, readLocalUnits, type UnitActivators } from '../../host/programs/unit-starters';
 import { bootUnits } from '../../local-services';
 import type { Deadline } from '../../ocf/deadline';
 import { unitsOf } from '../../services/catalogue';
 import type { DatabaseEngine } from '../../xcat/layout';
 
 /** What can start the units that the cluster controls on this node. */
-export interface StarterFacts {
+export interface ActivatorFacts {
   /** Of the units of xcat-services and xcat-db. */
-  readonly managed: readonly Starters[];
+  readonly managed: readonly UnitActivators[];
   /** Of the site's own units. */
-  readonly site: readonly Starters[];
+  readonly site: readonly UnitActivators[];
 }
 
 /** @throws Failure as runOk; system errors. */
-export async function starterFacts(
+export async function activatorFacts(
   database: DatabaseEngine,
   siteUnits: readonly { readonly name: string }[],
   deadline: Deadline,
-): Promise<StarterFacts> {
+): Promise<ActivatorFacts> {
   const site = siteUnits.map(({ name }) => name);
   const all = new Set([...bootUnits(database), ...databaseFor(database).runningUnits()]);
   // An NFS server may run on a passive node: the shared data is not exported there.
   const managed = [...all].filter((unit) => !unitsOf('nfs').includes(unit));
   const local = await readLocalUnits([...managed, ...site], deadline);
-  return { managed: startersOf(local, managed, site), site: startersOf(local, site) };
+  return { managed: activatorsOf(local, managed, site), site: activatorsOf(local, site) };
 }

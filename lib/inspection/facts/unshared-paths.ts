@@ -6,34 +6,34 @@ import { isBelow } from '../../host/files/paths';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import {
   isNetworkMount,
+  localOnlyFs,
   type Mount,
   mountOf,
-  ownFileSystem,
-  pathBehindLinks,
   readMounts,
+  resolveSymlinks,
 } from '../../host/storage/mounts';
 import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import type { Cib } from '../../pacemaker/cib';
 import { catalogue } from '../../services/catalogue';
-import { roleFiles } from '../../services/data/role-files';
-import { configurationPlaces, siteConfigurations } from '../../services/data/site-configuration';
+import { savedFiles } from '../../services/data/role-files';
+import { includedFiles, siteConfigurations } from '../../services/data/site-configuration';
 import { ownWebConfiguration } from '../../services/web-configuration';
-import { attachedSets } from '../../xcat/attached';
+import { attachedDataSets } from '../../xcat/attached';
 import { type Row, type SiteTable, siteOf } from '../../xcat/client';
 import { type ConfiguredPath, configuredPaths, type TableWithPaths } from '../../xcat/data-paths';
 import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions';
-import { namedFiles } from '../../xcat/files/includes';
-import { foreignMounts } from '../../xcat/files/table-files';
+import { referencedFiles } from '../../xcat/files/includes';
+import { unrelatedMounts } from '../../xcat/files/table-files';
 import { credentialHomes, policyUsers } from '../../xcat/files/users';
-import { configurationDirectory, servedPaths } from '../../xcat/layout';
+import { bootFileDirs, configurationDirectory } from '../../xcat/layout';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { enabledRows, type TableRows } from '../../xcat/references/rows';
 import { localPath } from './local-path';
 
 /** A path that xCAT uses and that is not part of the shared data. */
-export interface OutsidePlace {
+export interface UnsharedPath {
   /** A setting, or the path of a symbolic link. */
   readonly namedBy: string;
   readonly path: string;
@@ -46,7 +46,7 @@ export interface OutsidePlace {
 /** The files that xCAT needs, that exist on this host's own disks, and that do not move with the management node. */
 export interface HostFiles {
   /** What the tables name, and what that includes. */
-  readonly named: readonly OutsidePlace[];
+  readonly named: readonly UnsharedPath[];
   /** Synclists and their sources. The nodes compare them, so a copy on each node is enough. */
   readonly synced: readonly string[];
 }
@@ -72,27 +72,27 @@ const onEachHost = ['/usr/bin', '/usr/sbin', '/usr/lib', '/usr/lib64', '/usr/lib
 const generalDirectories = ['/home', '/media', '/mnt', '/srv'];
 
 /** The paths in xCAT's tables, and in the configuration of DNS and DHCP. Throws what `read` throws, and system errors. */
-export async function usedPlaces(read: (table: TableWithPaths) => Promise<readonly Row[]>): Promise<ConfiguredPath[]> {
+export async function pathsInUse(read: (table: TableWithPaths) => Promise<readonly Row[]>): Promise<ConfiguredPath[]> {
   const rows = await read('site');
   const site = siteOf(rows);
   const named = await configuredPaths(async (table) => (table === 'site' ? rows : read(table)));
-  const configured = configurationPlaces(siteConfigurations(site), site);
+  const configured = includedFiles(siteConfigurations(site), site);
   return [...named.filter(({ path }) => !configured.some((one) => one.path === path)), ...configured];
 }
 
 /** Where `places`, or a link near the top of `trees`, leads out of the shared data. @throws Failure `storage-*`. */
-export async function outsidePlaces(
+export async function unsharedPaths(
   places: readonly ConfiguredPath[],
   shared: SharedData,
   deadline: Deadline,
   trees = servedTrees(places, shared),
-): Promise<OutsidePlace[]> {
+): Promise<UnsharedPath[]> {
   const mounts = readMounts();
   const ofServices = Object.values(catalogue).flatMap(({ data }) => data?.directories ?? []);
   const inside = [shared.directory, ...shared.paths, ...ofServices, ...packaged];
-  const outside = ({ namedBy, path, kind }: ConfiguredPath): OutsidePlace[] => {
+  const outside = ({ namedBy, path, kind }: ConfiguredPath): UnsharedPath[] => {
     if (isBelow(path, inside)) return [];
-    const real = pathBehindLinks(mounts, path);
+    const real = resolveSymlinks(mounts, path);
     if (isBelow(real, inside)) return [];
     // Do not touch the path: unreachable network storage would hang.
     if (isOnOtherStorage(real, shared, mounts)) return [{ namedBy, path, isRemote: true }];
@@ -117,9 +117,9 @@ export async function outsidePlaces(
 export function hostFiles(tables: TableRows, shared: SharedData, alike = packaged): HostFiles {
   const enabled = Object.fromEntries(Object.keys(tables).map((table) => [table, enabledRows(tables, table)]));
   const onHost = hostPathFinder(shared, alike);
-  const named = new Map<string, OutsidePlace>();
+  const named = new Map<string, UnsharedPath>();
   const synced = new Set<string>();
-  for (const { path: name, namedBy, kind } of namedFiles(enabled, foreignMounts(shared.directory)).files) {
+  for (const { path: name, namedBy, kind } of referencedFiles(enabled, unrelatedMounts(shared.directory)).files) {
     const path = onHost(name);
     if (path === undefined) continue;
     if (kind === 'synclist' || kind === 'source') synced.add(path);
@@ -130,7 +130,7 @@ export function hostFiles(tables: TableRows, shared: SharedData, alike = package
 
 /** The directories `~/.xcat` of xCAT's other users that are on this host's own disks. @throws Error, also if accounts cannot be looked up. */
 export async function hostCredentials(tables: TableRows, shared: SharedData): Promise<string[]> {
-  const homes = await credentialHomes(tables, foreignMounts(shared.directory), (text) => {
+  const homes = await credentialHomes(tables, unrelatedMounts(shared.directory), (text) => {
     throw new Error(text);
   });
   const onHost = hostPathFinder(shared);
@@ -145,7 +145,7 @@ export function hostServicePaths(site: SiteTable, shared: SharedData): { unit: s
   return siteConfigurations(site).flatMap((one) => {
     const [unit = ''] = one.service.units;
     if (unitProcesses(unit).length === 0) return [];
-    const paths = new Set([...configurationPlaces([one], site).map(({ path }) => path), ...(one.hostPaths ?? [])]);
+    const paths = new Set([...includedFiles([one], site).map(({ path }) => path), ...(one.hostPaths ?? [])]);
     return [...paths].flatMap((path) => onHost(path) ?? []).map((path) => ({ unit, path }));
   });
 }
@@ -162,12 +162,12 @@ export function filesNamingHosts(
   hosts: ServerReplacements,
   directory: string,
 ): Promise<HostMentions> {
-  const skipped = [...foreignMounts(directory), ...packaged, ...onEachHost, ...agentFiles];
+  const skipped = [...unrelatedMounts(directory), ...packaged, ...onEachHost, ...agentFiles];
   return hostMentions(tables, hosts, skipped, Deadline.in(searchMs));
 }
 
 /** Adds the files that are not in one of the `places`. */
-export function withFiles(places: readonly OutsidePlace[], files: readonly OutsidePlace[]): OutsidePlace[] {
+export function addUnsharedFiles(places: readonly UnsharedPath[], files: readonly UnsharedPath[]): UnsharedPath[] {
   const paths = places.map(({ path }) => path);
   return [...places, ...files.filter(({ path }) => !isBelow(path, paths))];
 }
@@ -175,9 +175,9 @@ export function withFiles(places: readonly OutsidePlace[], files: readonly Outsi
 /** Returns a function that gives a path back if only this host has it; for a link that leads out of the shared data, its target. */
 function hostPathFinder(shared: SharedData, alike = packaged): (path: string) => string | undefined {
   const mounts = readMounts();
-  const foreign = foreignMounts(shared.directory, mounts);
+  const foreign = unrelatedMounts(shared.directory, mounts);
   const realOf = (path: string) => attempt(() => realPath(path, '/', foreign));
-  const everywhere = [shared.directory, ...shared.paths, ...followingPaths(), ...alike, ...onEachHost];
+  const everywhere = [shared.directory, ...shared.paths, ...pathsThatFailOver(), ...alike, ...onEachHost];
   const inside = everywhere.flatMap((path) => [path, realOf(path) ?? path]);
   return (path) => {
     const real = realOf(path);
@@ -190,13 +190,13 @@ function hostPathFinder(shared: SharedData, alike = packaged): (path: string) =>
 /** The directories from which nodes boot and install. */
 function servedTrees(places: readonly ConfiguredPath[], { paths }: SharedData): string[] {
   const named = places.filter(({ namedBy, path }) => /^site\.(install|tftp)dir$/.test(namedBy) && paths.includes(path));
-  return [...new Set([...servedPaths, ...named.map(({ path }) => path)])];
+  return [...new Set([...bootFileDirs, ...named.map(({ path }) => path)])];
 }
 
 function isOnOtherStorage(path: string, { directory, cib }: SharedData, mounts: readonly Mount[]): boolean {
   const mount = mountOf(mounts, path);
   if (isNetworkMount(mount) || mount?.type === 'autofs') return true;
-  const isBeside = mount?.device === mountOf(mounts, directory)?.device && ownFileSystem(mounts, path) === undefined;
+  const isBeside = mount?.device === mountOf(mounts, directory)?.device && localOnlyFs(mounts, path) === undefined;
   return isBeside || (cib !== undefined && filesystemsOf(cib, path).length > 0);
 }
 
@@ -223,11 +223,11 @@ async function linksIn(
 /** Local files that xcat-vip and the NFS server's takeover change on the active node. */
 const editedFiles = ['/etc/resolv.conf', '/etc/nsswitch.conf', '/etc/exports', '/etc/exports.d'];
 /** Those, and the files that follow the active node. */
-const agentFiles = [...roleFiles.flatMap(({ paths = [] }) => paths), ...editedFiles];
+const agentFiles = [...savedFiles.flatMap(({ paths = [] }) => paths), ...editedFiles];
 
 /** What is attached now, and what the agents carry to the next active node. */
-export function followingPaths(): string[] {
-  const shared = attachedSets().flatMap(({ directory, attachments }) => [
+export function pathsThatFailOver(): string[] {
+  const shared = attachedDataSets().flatMap(({ directory, attachments }) => [
     directory,
     ...attachments.map(({ path }) => path),
   ]);

@@ -13,7 +13,7 @@ export type Versions = Pick<NodeRecord, 'xcatVersion' | 'distribution' | 'databa
  * The versions on this node. While xcatd is starting and does not answer, the xCAT version comes from this node's `own` record. `records`:
  * those of all nodes that have joined. @throws Error.
  */
-export async function versionsHere(
+export async function localVersions(
   database: DatabaseEngine,
   deadline: Deadline,
   own: NodeRecord | undefined,

@@ -1,4 +1,4 @@
-import { flowControlSource } from '../../host/network/datagrams';
+import { flowControlReplyIp } from '../../host/network/datagrams';
 import { isIPv4 } from '../../host/network/ip-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import type { Deadline } from '../../ocf/deadline';
@@ -23,11 +23,11 @@ export function requireXcatd(): void {
 const flowControlMs = 3000;
 
 /** The virtual IPv4 addresses at which xcatd answers flow control requests from another address. None unless site.useflowcontrol is on. */
-export async function misansweredAddresses(site: readonly Row[], virtual: readonly string[]): Promise<string[]> {
+export async function badFlowControlAddresses(site: readonly Row[], virtual: readonly string[]): Promise<string[]> {
   if (!site.some((row) => row.key === 'useflowcontrol' && isEnabled(row) && /^(1|yes)$/i.test(row.value ?? '')))
     return [];
   const port = siteOf(site).xcatdPort;
   const addresses = virtual.filter(isIPv4);
-  const sources = await Promise.all(addresses.map((address) => flowControlSource({ address, port }, flowControlMs)));
+  const sources = await Promise.all(addresses.map((address) => flowControlReplyIp({ address, port }, flowControlMs)));
   return addresses.filter((address, at) => (sources[at] ?? address) !== address);
 }

@@ -1,11 +1,11 @@
 import { groupId } from '../../cluster/configuration/model';
-import { registeredParameters, waitsForLastNode } from '../../cluster/state/group';
+import { isBannedEverywhere, registeredParameters } from '../../cluster/state/group';
 import { type Finding, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import { hostPartProblem, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import type { SetupOptions } from '../../options';
-import { everyNode } from '../../pacemaker/fencing/devices';
+import { anyTarget } from '../../pacemaker/fencing/devices';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { Cluster } from '../facts/cluster';
 import { lostStorageAdvice } from './removal';
@@ -13,7 +13,7 @@ import { lostStorageAdvice } from './removal';
 // Whether this node may be set up with the requested options.
 
 /** The node on which the group runs or is starting: that of its first resource. */
-export function groupNode({ situation }: Cluster): string | undefined {
+export function nodeRunningGroup({ situation }: Cluster): string | undefined {
   return situation.resources.find(({ id }) => id === 'xcat-vip')?.nodes[0];
 }
 
@@ -32,7 +32,7 @@ export function nodeNamesProblem(
   if (prefer !== undefined && !(nodes ?? all).includes(prefer)) {
     return problem(`--prefer ${prefer}: no node of that name can become the management node`, oneOf(nodes ?? all));
   }
-  const stranger = fenced.find((name) => name !== everyNode && !all.includes(name));
+  const stranger = fenced.find((name) => name !== anyTarget && !all.includes(name));
   return stranger ? problem(`--fence ${stranger}: the cluster has no node ${stranger}`, oneOf(all)) : undefined;
 }
 
@@ -40,9 +40,13 @@ export function nodeNamesProblem(
  * A node that was active without having been set up, such as one with a new disk under an old name, cannot join: its present state would
  * be recorded as its state before the set-up. `attached`: the paths that lead to the shared directory.
  */
-export function crashProblem(attached: readonly string[], directory: string, cluster: Cluster): Finding | undefined {
+export function activeNotSetUpProblem(
+  attached: readonly string[],
+  directory: string,
+  cluster: Cluster,
+): Finding | undefined {
   if (attached.length === 0) return undefined;
-  if (groupNode(cluster) === cluster.node) {
+  if (nodeRunningGroup(cluster) === cluster.node) {
     return problem(
       'the management node runs on this node, which is not set up',
       'move it to another one first, then set this one up',
@@ -55,14 +59,14 @@ export function crashProblem(attached: readonly string[], directory: string, clu
 }
 
 /** Why this node, which belongs to the data set `own`, does not match the shared directory. */
-export function dataSetProblem(
+export function dataSetMismatch(
   directory: string,
   manifest: Manifest | undefined,
   cluster: Cluster,
   own: string | undefined,
   isRemoving: boolean,
 ): Finding | undefined {
-  const activeOn = groupNode(cluster);
+  const activeOn = nodeRunningGroup(cluster);
   if (!manifest && activeOn !== undefined && activeOn !== cluster.node) {
     // Mounting a disk on two nodes corrupts it.
     return problem(
@@ -85,7 +89,7 @@ export function dataSetProblem(
     return problem(`this node was set up for data set ${own}, ${directory} ${there}`, [advice, replaced]);
   }
   if (manifest || !registeredParameters(cluster.cib)) return undefined;
-  if (waitsForLastNode(cluster.cib)) {
+  if (isBannedEverywhere(cluster.cib)) {
     return problem(
       `${directory} holds no data set here`,
       remedy`move the storage here from the node that is set up, or first run there: ${{ command: 'xcatha-setup --serve-at-once' }}`,
@@ -105,7 +109,7 @@ export function notMountedProblem(directory: string, after: string): Finding {
   );
 }
 
-export function linkProblem(nic: string, state: string): Finding | undefined {
+export function interfaceStateProblem(nic: string, state: string): Finding | undefined {
   if (state === 'absent') return problem(`there is no interface ${nic} on this node`, 'give another --nic');
   return state === 'down' ? problem(`interface ${nic} has no link`, 'bring it up, or give another --nic') : undefined;
 }
@@ -114,9 +118,9 @@ export function linkProblem(nic: string, state: string): Finding | undefined {
 const hostPrefix = 32;
 
 /** Any mask other than the network's adds an unwanted route. */
-export function maskWarning(
-  { ip, nic, prefix }: HeldAddress,
-  held: readonly HeldAddress[],
+export function netmaskWarning(
+  { ip, nic, prefix }: NicAddress,
+  held: readonly NicAddress[],
   option = '--netmask',
 ): Finding | undefined {
   const network = held.find((other) => other.nic === nic && other.ip !== ip && sameNetwork(other.ip, ip, other.prefix));
@@ -132,7 +136,7 @@ export function vipPlacementProblem(
   ip: string,
   nic: string,
   netmask: string | undefined,
-  held: readonly HeldAddress[],
+  held: readonly NicAddress[],
 ): Finding | undefined {
   const asked = netmask === undefined ? undefined : prefixLength(netmask);
   const reach = asked === undefined || asked === hostPrefix ? 0 : asked;

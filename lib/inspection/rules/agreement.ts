@@ -1,12 +1,12 @@
 import { type Finding, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import type { Accounts } from '../../host/accounts';
-import { namesOfAddress, strayAddress } from '../../host/names/name-service';
+import { namesOfAddress, otherAddressOfName } from '../../host/names/name-service';
 import type { SetupOptions } from '../../options';
 import { standardPaths } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import type { NodeRecord } from '../../xcat/records/node-record';
-import type { Origin } from '../../xcat/records/origin';
+import type { DataSetOrigin } from '../../xcat/records/origin';
 import { accountDifferences } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
 
@@ -59,7 +59,7 @@ export function hostnameProblem(
     const whose = taken === 'localhost' ? 'of the loopback address' : `of the cluster node ${taken}`;
     return problem(`--hostname ${hostname} is the name ${whose}`, 'give the virtual address a name of its own');
   }
-  const other = strayAddress(hosts, hostname, ip);
+  const other = otherAddressOfName(hosts, hostname, ip);
   if (other !== undefined) {
     return problem(
       `/etc/hosts gives ${hostname} the address ${other}, not ${ip}`,
@@ -75,16 +75,16 @@ export function hostnameProblem(
 }
 
 /** These options cannot be changed in place: they are stored in xCAT's tables, in links and in the cluster configuration. */
-export const toChange = 'to change it, first run xcatha-setup remove on each node that is set up';
+export const redoAdvice = 'to change it, first run xcatha-setup remove on each node that is set up';
 
-export const toChangeAddress = 'to change it, run xcatha-setup on the active node with --change-address';
+export const changeAddressAdvice = 'to change it, run xcatha-setup on the active node with --change-address';
 
 /** Why the requested database is not that of the data set; also checked on a node that has joined. */
 export function databaseProblem({ directory, database }: SetupOptions, manifest: Manifest): Finding | undefined {
   if (manifest.database === database) return undefined;
   return problem(
     `${directory} holds a ${manifest.database} data set, not ${database}`,
-    `give --database ${manifest.database}; ${toChange}`,
+    `give --database ${manifest.database}; ${redoAdvice}`,
   );
 }
 
@@ -144,7 +144,7 @@ export function clockProblems(records: readonly NodeRecord[], now: number): Find
 
 /** Warns about accounts that own shared files and have another UID or GID on this node. */
 export function accountWarnings(context: {
-  origin: Origin | undefined;
+  origin: DataSetOrigin | undefined;
   records: readonly NodeRecord[];
   node: string;
   accounts: Accounts;

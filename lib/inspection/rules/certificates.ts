@@ -25,7 +25,7 @@ export const certificateChecks: readonly Check[] = [
             `not there: ${missing.join(' and ')}`,
             remedy`restore them from a backup, or regenerate them: ${regenerate}`,
           ),
-      all.some(({ trusted }) => trusted === false) && authorityFinding(facts),
+      all.some(({ trusted }) => trusted === false) && caSignatureFinding(facts),
     );
   }),
   check('certificates-expiry', 'no certificate expires soon', (facts) => {
@@ -57,7 +57,7 @@ export const certificateChecks: readonly Check[] = [
 ];
 
 /** Whether all certificates are signed by xCAT's authority. */
-export function authorityFinding(facts: Facts): Finding {
+export function caSignatureFinding(facts: Facts): Finding {
   const all = valueOrSkip(facts.certificates);
   const authority = all.find(({ file }) => file.endsWith('/ca.pem'))?.file ?? '/etc/xcat/cert/ca.pem';
   if (all.every(({ trusted }) => trusted === undefined)) throw new NotApplicable(`${authority} is not there`);

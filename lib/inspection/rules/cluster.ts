@@ -10,7 +10,7 @@ import {
   summaryOf,
   warning,
 } from '../../findings/finding';
-import { onlyWithout, remedy } from '../../findings/remedy';
+import { onlyIfGone, remedy } from '../../findings/remedy';
 import { startAdvice } from '../../pacemaker/access';
 import { type Cib, clusterProperty, isBannedFrom, primitives } from '../../pacemaker/cib';
 import { corosyncNodes, missingNodeNames } from '../../pacemaker/corosync';
@@ -18,7 +18,7 @@ import { isSameNode } from '../../pacemaker/fencing/devices';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
-import { type Check, check, clusterOrSkip, obstaclesFor, settingsOrSkip } from '../questions';
+import { type Check, check, clusterOrSkip, obstaclesOfCheck, settingsOrSkip } from '../questions';
 import { probeFinding } from './placement-causes';
 import { quorumFinding } from './survival';
 import { nodeFinding, shutdownLockFinding } from './takeover-obstacles';
@@ -62,17 +62,17 @@ export const clusterChecks: readonly Check[] = [
     const unlisted = unlistedNodes({ situation }, facts.corosync ?? '');
     const statusOf = (name: string) => situation.nodes.find((one) => one.name === name);
     const stateOf = (name: string) =>
-      unlisted.includes(name) ? unlistedFinding(name) : nodeFinding(name, statusOf(name));
+      unlisted.includes(name) ? notInCorosyncFinding(name) : nodeFinding(name, statusOf(name));
     return mergeFindings(
       ...clusterNodes.map((name) => stateOf(name) ?? probeFinding(cib, name) ?? ok(name)),
-      ...(unlisted.length > 0 ? [] : obstaclesFor('cluster-nodes', facts)),
+      ...(unlisted.length > 0 ? [] : obstaclesOfCheck('cluster-nodes', facts)),
     );
   }),
   check(
     'cluster-survivor',
     'one node keeps quorum when the other is lost',
     (facts) =>
-      obstaclesFor('cluster-survivor', facts)[0] ??
+      obstaclesOfCheck('cluster-survivor', facts)[0] ??
       quorumFinding(clusterOrSkip(facts).cib, facts.corosync ?? '', crmHandlers(clusterOrSkip(facts).replications)) ??
       quorumDeviceFinding(valueOrSkip(facts.clusterUnits)) ??
       ok(facts.forecast?.loss?.votes ? 'by votequorum and corosync.conf' : 'by corosync.conf'),
@@ -87,7 +87,7 @@ export const clusterChecks: readonly Check[] = [
     if (registeredParameters(cib)) return ok('it is registered');
     return mergeFindings(
       ok('none'),
-      ...conflicts(cib, facts.settings?.database ?? valueIfKnown(facts.cfgloc)?.engine ?? 'other', clusterNodes),
+      ...cibConflicts(cib, facts.settings?.database ?? valueIfKnown(facts.cfgloc)?.engine ?? 'other', clusterNodes),
     );
   }),
   check('cluster-tuning', 'optional cluster properties for a fast takeover', (facts) => {
@@ -132,7 +132,7 @@ const databaseTypes = {
  * What keeps the group from being registered: an opt-in cluster, or a resource that runs xCAT or its database, as in xCAT's own recipes
  * for Pacemaker. The cluster would restart that service while its data is copied, and later beside the management node.
  */
-export function conflicts(cib: Cib, database: keyof typeof databaseTypes, nodes: readonly string[]): Finding[] {
+export function cibConflicts(cib: Cib, database: keyof typeof databaseTypes, nodes: readonly string[]): Finding[] {
   const optIn = optInCluster(cib);
   if (optIn) return [{ severity: 'problem', ...optIn }];
   const types: readonly string[] = ['xcatd', ...databaseTypes[database]];
@@ -195,9 +195,9 @@ export function unlistedNodes({ situation }: Pick<Cluster, 'situation'>, corosyn
     .map(({ name }) => name);
 }
 
-export function unlistedFinding(node: string): Finding {
+export function notInCorosyncFinding(node: string): Finding {
   return problem(
     `${node} is no longer in corosync.conf, but Pacemaker would wait to fence it after a restart of the cluster`,
-    remedy`run ${onlyWithout(node, `crm_node --force --remove ${node}`)}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
+    remedy`run ${onlyIfGone(node, `crm_node --force --remove ${node}`)}; if it comes back, restart Pacemaker on each node while that is passive, and repeat it`,
   );
 }

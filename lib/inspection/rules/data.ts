@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { outdatedPaths, retireCommand } from '../../cluster/state/retired';
+import { retireCommand, staleSharesByNode } from '../../cluster/state/retired';
 import {
   type Finding,
   listed,
@@ -19,23 +19,23 @@ import { listingsDirectory } from '../../xcat/layout';
 import type { Manifest } from '../../xcat/records/manifest';
 import { groupedBy } from '../../xcat/references/change';
 import { type Fact, valueIfKnown, valueOrSkip } from '../fact';
-import { type HostFiles, type OutsidePlace, withFiles } from '../facts/unshared-paths';
+import { addUnsharedFiles, type HostFiles, type UnsharedPath } from '../facts/unshared-paths';
 import {
   type Check,
   check,
   type Facts,
   isActive,
-  isCopiedBack,
   isMountedElsewhere,
-  requireFinished,
   requireTables,
   settingsOrSkip,
+  skipIfUnfinished,
   storageOrSkip,
+  wasRemovedElsewhere,
 } from '../questions';
 import { lostStorageAdvice } from './removal';
-import { type SharedPlaces, sharePathProblem } from './shareable-paths';
+import { type SharedLayout, sharePathProblem } from './shareable-paths';
 
-export function holdersText(processes: readonly string[]): string {
+export function killedProcessesText(processes: readonly string[]): string {
   return `a move may end ${sampleText(processes)}, whose mount namespace keeps the shared disk mounted`;
 }
 
@@ -44,19 +44,19 @@ export const dataChecks: readonly Check[] = [
   check('data-set', 'the shared directory holds the data set of this node, with all paths', (facts) => {
     const isRegistered = valueIfKnown(facts.cluster)?.situation.resources.length;
     if (facts.localSet === undefined && isMountedElsewhere(facts) && isRegistered) {
-      requireFinished(facts);
+      skipIfUnfinished(facts);
       return problem('this node belongs to no data set, and the group may run on it', 'run xcatha-setup here');
     }
     const { manifest } = storageOrSkip(facts);
     const { directory } = settingsOrSkip(facts);
-    if (isCopiedBack(facts)) {
+    if (wasRemovedElsewhere(facts)) {
       return problem(
         `a removal has copied the data set of this node from ${directory} back to another node`,
         remedy`on this node too, run ${{ command: 'xcatha-setup remove' }}`,
       );
     }
     if (manifest) return mergeFindings(setFinding(facts, manifest), contentFinding(facts, manifest));
-    requireFinished(facts);
+    skipIfUnfinished(facts);
     return problem(`${directory} holds no data set (.xcatha/manifest.json)`, [
       'mount the shared storage there',
       lostStorageAdvice,
@@ -107,7 +107,7 @@ export const dataChecks: readonly Check[] = [
   }),
   check('data-retired', 'every host has the current data of the retired shares', (facts) => {
     const cib = valueIfKnown(facts.cluster)?.cib;
-    const outdated = Object.entries(cib ? outdatedPaths(cib) : {}).map(([node, shares]) =>
+    const outdated = Object.entries(cib ? staleSharesByNode(cib) : {}).map(([node, shares]) =>
       warning(`${node} still has its old content of ${listText(shares)}`, {
         host: node,
         command: retireCommand({ shares }),
@@ -138,7 +138,7 @@ export const dataChecks: readonly Check[] = [
     const processes = valueOrSkip(facts.diskHolders);
     if (processes.length === 0) return ok('no mount namespace holds it');
     return warning(
-      holdersText(processes),
+      killedProcessesText(processes),
       'end them first, or start them with slave mounts and without a bind of the shared data',
     );
   }),
@@ -151,7 +151,7 @@ export const dataChecks: readonly Check[] = [
   }),
   check('data-outside', "the paths in xCAT's tables and links in /install stay within the shared data", (facts) => {
     requireTables(facts);
-    return outsideFinding(valueOrSkip(facts.outside), settingsOrSkip(facts)) ?? ok('nothing leads elsewhere');
+    return unsharedPathsFinding(valueOrSkip(facts.outside), settingsOrSkip(facts)) ?? ok('nothing leads elsewhere');
   }),
   check('data-missing', 'the files that images, tables and boot files name exist', (facts) => {
     requireTables(facts);
@@ -169,8 +169,8 @@ export const dataChecks: readonly Check[] = [
 ];
 
 /** What the first node's xCAT uses outside the standard paths. */
-export interface Unshared {
-  readonly outside: Fact<readonly OutsidePlace[]>;
+export interface UnsharedFacts {
+  readonly outside: Fact<readonly UnsharedPath[]>;
   readonly hostFiles: Fact<HostFiles>;
   readonly hostCredentials: Fact<readonly string[]>;
   readonly webFiles: Fact<readonly string[]>;
@@ -178,7 +178,7 @@ export interface Unshared {
 }
 
 /** For the set-up of the first node: reports the files that it does not share or does not correct. */
-export function unsharedFindings(unshared: Unshared, shared: SharedPlaces): Finding[] {
+export function unsharedFindings(unshared: UnsharedFacts, shared: SharedLayout): Finding[] {
   return [
     ...xcatFileFindings(unshared, shared),
     ...webFindings(unshared.webFiles, shared),
@@ -187,7 +187,7 @@ export function unsharedFindings(unshared: Unshared, shared: SharedPlaces): Find
   ];
 }
 
-function webFindings(webFiles: Unshared['webFiles'], { shares }: SharedPlaces): Finding[] {
+function webFindings(webFiles: UnsharedFacts['webFiles'], { shares }: SharedLayout): Finding[] {
   const stays = "the web server's configuration stays on this host";
   if ('why' in webFiles)
     return [warning(`${stays}, and cannot be listed: ${webFiles.why}`, 'copy your own files to the other node')];
@@ -197,7 +197,7 @@ function webFindings(webFiles: Unshared['webFiles'], { shares }: SharedPlaces): 
   return [warning(`${stays}, with these added or edited files: ${listText(files)}`, remedy)];
 }
 
-function mentionFindings(mentions: Unshared['mentions']): Finding[] {
+function mentionFindings(mentions: UnsharedFacts['mentions']): Finding[] {
   const byHand = "search them for this host's address with grep -rlwF";
   if ('why' in mentions) return [warning(`your scripts and templates were not searched: ${mentions.why}`, byHand)];
   const { files, unsearched } = mentions.known;
@@ -211,18 +211,20 @@ function mentionFindings(mentions: Unshared['mentions']): Finding[] {
   ].flatMap((finding) => finding || []);
 }
 
-function xcatFileFindings({ outside, hostFiles, hostCredentials }: Unshared, shared: SharedPlaces): Finding[] {
+function xcatFileFindings({ outside, hostFiles, hostCredentials }: UnsharedFacts, shared: SharedLayout): Finding[] {
   const later = 'afterwards, run xcatha-setup check on the active node';
   if ('why' in outside) {
     const what = "directories that xCAT's tables name, such as site.tftpdir, are not shared by this run";
     return [warning(`${what}: ${outside.why}`, later)];
   }
   const stays = (path: string) => !isBelow(path, shared.shares);
-  const places = withFiles(outside.known, valueIfKnown(hostFiles)?.named ?? []).filter(({ path }) => stays(path));
+  const places = addUnsharedFiles(outside.known, valueIfKnown(hostFiles)?.named ?? []).filter(({ path }) =>
+    stays(path),
+  );
   const synced = valueIfKnown(hostFiles)?.synced.filter(stays) ?? [];
   const credentials = valueIfKnown(hostCredentials)?.filter(stays) ?? [];
   return [
-    outsideFinding(places, shared),
+    unsharedPathsFinding(places, shared),
     synced.length > 0 &&
       warning(
         `these synclists and sources stay on this host, so after a move they are missing or differ: ${pathsText(synced)}`,
@@ -249,13 +251,13 @@ function pathsText(paths: readonly string[]): string {
 }
 
 /** Warns about paths outside the shared data. It is only a reminder if all are on network storage or mounted by the cluster. */
-export function outsideFinding(
-  places: readonly OutsidePlace[],
-  settings: Omit<SharedPlaces, 'shares'>,
+export function unsharedPathsFinding(
+  places: readonly UnsharedPath[],
+  settings: Omit<SharedLayout, 'shares'>,
 ): Finding | undefined {
   if (places.length === 0) return undefined;
   const local = places.filter(({ isRemote }) => !isRemote);
-  const described = ({ namedBy, path, found }: OutsidePlace) =>
+  const described = ({ namedBy, path, found }: UnsharedPath) =>
     `${namedBy} leads to ${path}${found === 'absent' ? ', which does not exist on this node' : ''}`;
   const evidence = `not in the shared data: ${(local.length > 0 ? local : places).map(described).join('; ')}`;
   if (local.length === 0) return ok(evidence, 'mount the same storage there on the other node');

@@ -3,7 +3,7 @@ import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Check, check, registeredCluster, requireActive, requireFinished, settingsOrSkip } from '../questions';
+import { type Check, check, registeredCluster, requireActive, settingsOrSkip, skipIfUnfinished } from '../questions';
 import { startObstacle } from './takeover-obstacles';
 
 const dayMs = 24 * 3600_000;
@@ -16,7 +16,7 @@ export const databaseChecks: readonly Check[] = [
     const { database, ip } = settingsOrSkip(facts);
     const { engine, word, host, flaw } = valueOrSkip(facts.cfgloc);
     if (flaw !== undefined) return problem(flaw, 'xcat-db refuses to start until that is corrected');
-    if (engine !== database) requireFinished(facts);
+    if (engine !== database) skipIfUnfinished(facts);
     const wrongEngine = problem(
       `/etc/xcat/cfgloc says ${word}, the group ${database}`,
       'xcat-db refuses to start: correct the one that is wrong',

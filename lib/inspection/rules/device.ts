@@ -1,4 +1,4 @@
-import { isDeviceTag, linkOfTag } from '../../cluster/configuration/device-tag';
+import { devicePathOfTag, isDeviceTag } from '../../cluster/configuration/device-tag';
 import { filesystemId } from '../../cluster/configuration/model';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -28,7 +28,7 @@ function taggedDevice(resource: XmlElement): { readonly text: string; readonly c
   const { id } = resource.attributes;
   const { device = '' } = valuesOf(resource, 'instance_attributes');
   if (!isDeviceTag(device)) return undefined;
-  const link = linkOfTag(device) ?? '/dev/disk/by-uuid/UUID';
+  const link = devicePathOfTag(device) ?? '/dev/disk/by-uuid/UUID';
   // crm resource param would drop backslashes. crm_resource takes only ASCII, in any locale, unless CHARSET is set.
   const charset = /[^\p{ASCII}]/u.test(link) ? 'CHARSET=UTF-8 ' : '';
   return {

@@ -1,4 +1,4 @@
-import { type FailedAction, failedText, isStarted } from '../../cluster/state/situation';
+import { type FailedAction, failedActionText, isStarted } from '../../cluster/state/situation';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { attributesOfNode, fencingState } from '../../pacemaker/cib';
@@ -8,7 +8,7 @@ import type { Cluster } from '../facts/cluster';
 
 // Pacemaker still fences with a device that has failed or is stopped. So a failure only shows that the fencing may fail.
 
-/** One finding for each enabled fencing device that has failed, and has not been started on that node since; then leftOffFindings. */
+/** One finding for each enabled fencing device that has failed, and has not been started on that node since; then powerOnFailureFindings. */
 export function failedDeviceFindings(cluster: Cluster): Finding[] {
   const { cib, situation } = cluster;
   const devices = fencingState(cib).enabled ? readDevices(cib).filter(({ isEnabled }) => isEnabled) : [];
@@ -20,11 +20,11 @@ export function failedDeviceFindings(cluster: Cluster): Finding[] {
     const failure = situation.failures.find((one) => one.resource === device.id && !isOver(one));
     return failure ? [failedDeviceFinding(cluster, device, failure)] : [];
   });
-  return [...failed, ...leftOffFindings(cluster)];
+  return [...failed, ...powerOnFailureFindings(cluster)];
 }
 
 /** The offline nodes that the arbiter could not power on again. */
-export function leftOffFindings({ cib, clusterNodes, situation }: Cluster): Finding[] {
+export function powerOnFailureFindings({ cib, clusterNodes, situation }: Cluster): Finding[] {
   const notes = clusterNodes.flatMap((node) => attributesOfNode(cib, node)).map(({ attributes }) => attributes);
   return situation.nodes.flatMap(({ name, online }) => {
     const note = notes.find((one) => one.name === nodeAttributes.leftOff(name).name)?.value;
@@ -38,7 +38,7 @@ export function failedDeviceFinding({ clusterNodes }: Cluster, device: Device, f
   const subject = targets.length > 0 ? `fencing of ${listText(targets)}` : 'fencing';
   const edit = remedy`if its password has changed, enter the new one with ${{ edit: id }}`;
   return problem(
-    `${subject} may fail (${failedText(failure)})`,
+    `${subject} may fail (${failedActionText(failure)})`,
     remedy`repair the device or its network, then ${{ cleanup: id }}${(params.password ?? params.passwd) ? edit : ''}`,
   );
 }

@@ -44,30 +44,30 @@ export function handlerFindings(
   const [command] = options['fence-peer'] ?? [];
   const isNine = version?.startsWith('9') ?? false;
   const quorum = isNine && ignoresQuorum(cib) ? ', which needs two_node or a quorum device' : '';
-  const fitting = forVersion(version, (major) => `"${fenceHandlers(major)[0]}"`);
+  const fitting = adviceForDrbdVersion(version, (major) => `"${fenceHandlers(major)[0]}"`);
   const setHandler = `set the handler fence-peer ${fitting} on both nodes${quorum}`;
   if (command === undefined)
-    return [problem(`${resource} has no fence-peer handler`, clone ? setHandler : addClone(resource))];
+    return [problem(`${resource} has no fence-peer handler`, clone ? setHandler : promotableCloneAdvice(resource))];
   const findings = node === site.node ? hostFindings(node, command, configuration) : [];
   if (!handler) return findings;
   if (version !== undefined && handler.program.includes('crm-fence-peer.9') !== isNine)
     findings.push(problem(`the fence-peer handler of ${resource} is not for DRBD ${version}`, setHandler));
   if (handler.target === undefined ? !clone : !findResource(cib, handler.target)) {
     const lack = handler.target === undefined ? `no clone manages ${resource}` : `there is no ${handler.target}`;
-    const advice = clone ? `give it --master-id ${clone.id}` : addClone(resource);
+    const advice = clone ? `give it --master-id ${clone.id}` : promotableCloneAdvice(resource);
     findings.push(problem(`DRBD's fence-peer handler fails, because ${lack}, so DRBD would not be promoted`, advice));
   }
-  const waiting = waitFinding(cib, handler, clone && operationTimeoutMs(cib, clone.primitive, 'promote'));
+  const waiting = peerTimeoutFinding(cib, handler, clone && operationTimeoutMs(cib, clone.primitive, 'promote'));
   return waiting ? [...findings, waiting] : findings;
 }
 
 /** Words an advice for the module's major version, or for both where the kernel has no module. */
-export function forVersion(version: string | undefined, words: (major: number) => string): string {
+export function adviceForDrbdVersion(version: string | undefined, words: (major: number) => string): string {
   return version === undefined ? `${words(9)} (for DRBD 8.4, ${words(8)})` : words(Number.parseInt(version, 10));
 }
 
 /** The advice for a resource that relies on auto-promote. LINBIT's handler alone would stop its failover. */
-export function addClone(resource: string): string {
+export function promotableCloneAdvice(resource: string): string {
   return `first put ${resource} under a promotable clone of ocf:linbit:drbd, which the handler needs: see "A DRBD of your own" in ${drbdGuide}`;
 }
 
@@ -95,7 +95,7 @@ function hostFindings(node: string, command: string, configuration: DrbdConfigur
 const promotionMs = 10_000;
 
 /** A handler that cannot read the node states never sees the other node fenced, and waits for its whole timeout. */
-export function waitFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
+export function peerTimeoutFinding(cib: Cib, handler: CrmHandler, promoteTimeoutMs?: number): Finding | undefined {
   const { program, readsTimeStamps, waitSeconds } = handler;
   const hasTimeStamps = nodeStates(cib).some(({ attributes }) => /^\d+$/.test(attributes.crmd ?? ''));
   if (readsTimeStamps || !hasTimeStamps || !fencingState(cib).enabled) return undefined;

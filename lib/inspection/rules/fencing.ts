@@ -1,11 +1,11 @@
 import { pingId } from '../../cluster/configuration/model';
-import { fencingGap, spentArbiters, unusedDevices } from '../../cluster/fencing/gaps';
+import { fencingGap, skippedLevels, unusedDevices } from '../../cluster/fencing/gaps';
 import {
   arbiterTimingCorrections,
   arbitratedDevices,
-  canHarm,
   isArbitrated,
-  skippedPowerOn,
+  levelNeedsArbiter,
+  noPowerOnParams,
   withNewArbiter,
 } from '../../cluster/fencing/plan';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
@@ -29,8 +29,8 @@ import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { NotApplicable, valueIfKnown } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
-import { type Check, check, clusterOrSkip, type Facts, obstaclesFor, settingsOrSkip } from '../questions';
-import { failedDeviceFinding, leftOffFindings } from './failed-devices';
+import { type Check, check, clusterOrSkip, type Facts, obstaclesOfCheck, settingsOrSkip } from '../questions';
+import { failedDeviceFinding, powerOnFailureFindings } from './failed-devices';
 import { startupFinding } from './takeover-obstacles';
 
 const risk = 'a node that is cut off may still write to the shared data';
@@ -60,7 +60,7 @@ export const fencingChecks: readonly Check[] = [
       ...gaps.map((gap) =>
         problem(gap.evidence, remedy`a takeover from that node is blocked or unsafe: ${gap.remedy}`),
       ),
-      ...(gaps.length > 0 ? [] : obstaclesFor('fencing-devices', facts)),
+      ...(gaps.length > 0 ? [] : obstaclesOfCheck('fencing-devices', facts)),
     );
   }),
   check('fencing-levels', 'behind fence-xcatha, every device is still used, with its own timeouts', (facts) => {
@@ -76,7 +76,7 @@ export const fencingChecks: readonly Check[] = [
       ),
     );
     const skipped = nodes.flatMap((node) =>
-      spentArbiters(fencing, node).map(({ level, arbiter }) =>
+      skippedLevels(fencing, node).map(({ level, arbiter }) =>
         warning(
           `level ${level.index} of ${node} is never tried, since ${arbiter} has run in an earlier level`,
           'Pacemaker runs a device once in each fencing: run xcatha-setup again, which gives each level its own arbiter',
@@ -145,7 +145,7 @@ export const fencingChecks: readonly Check[] = [
     return mergeFindings(
       ok(latest.map((event) => `${event.target}: ${event.action} ${eventTimeText(event)}`).join('; ') || 'none'),
       ...failed,
-      ...leftOffFindings(cluster),
+      ...powerOnFailureFindings(cluster),
       ...bad.map(({ target, action, status }) => problem(`${action} of ${target}: ${status}`, forget(target))),
     );
   }),
@@ -166,11 +166,11 @@ function parameterFinding(fencing: Fencing, device: Device): Finding | undefined
   const missing = pairsText(missingParameters(fencing, device));
   if (missing)
     return warning(`${id} lacks ${missing}`, 'it is asked for "off" instead of "reboot": run xcatha-setup again');
-  if (params.pcmk_on_action !== skippedPowerOn.pcmk_on_action || defersPowerOn || params.pcmk_reboot_action === 'off')
+  if (params.pcmk_on_action !== noPowerOnParams.pcmk_on_action || defersPowerOn || params.pcmk_reboot_action === 'off')
     return undefined;
   const removal = { command: `crm_resource --resource ${id} --delete-parameter pcmk_on_action` };
   return warning(
-    `${id} has ${pairsText(skippedPowerOn)} without ${powerOnAttribute}=true, so a fenced node stays off`,
+    `${id} has ${pairsText(noPowerOnParams)} without ${powerOnAttribute}=true, so a fenced node stays off`,
     remedy`set pcmk_reboot_action=off if you intend that, or let Pacemaker power it on: ${removal}`,
   );
 }
@@ -198,7 +198,7 @@ function needsItsBmc(fencing: Fencing, node: string): boolean {
 /** Whether every fencing level that can harm a node has an arbiter. */
 function isGuarded(fencing: Fencing, node: string): boolean {
   const levels = levelsFor(fencing, node);
-  return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !canHarm(fencing, level));
+  return levels.length > 0 && levels.every((level) => hasArbiter(fencing, level) || !levelNeedsArbiter(fencing, level));
 }
 
 /** An arbiter recognises the active node by a virtual address. Up to release 0.3.0, --change-address left it the former one. */

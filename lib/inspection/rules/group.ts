@@ -20,16 +20,16 @@ import {
   check,
   clusterOrSkip,
   type Facts,
-  isCopiedBack,
-  obstaclesFor,
+  obstaclesOfCheck,
   registeredCluster,
   settingsOrSkip,
   storageOrSkip,
+  wasRemovedElsewhere,
 } from '../questions';
 import { deviceCheck } from './device';
 import { singleNodeWarning } from './nodes';
 import { missingConstraints, operationProblems, orderOf } from './registration';
-import { lastNodeFinding } from './unfinished-data';
+import { awaitedNodesFinding } from './unfinished-data';
 
 const resourceNames = resourceDefinitions.map(({ name }) => name);
 
@@ -40,7 +40,7 @@ export const groupChecks: readonly Check[] = [
     if (registeredParameters(cib)) return ok(`${groupId}: ${membersOf(cib).join(', ')}`);
     if (facts.localSet === undefined) throw new NotApplicable('this node is not set up');
     if (valueOrSkip(facts.removing)) throw new NotApplicable('a removal has begun on this node');
-    if (isCopiedBack(facts)) throw new NotApplicable('a removal has copied the data back to another node');
+    if (wasRemovedElsewhere(facts)) throw new NotApplicable('a removal has copied the data back to another node');
     return problem(
       `this node is set up, and the cluster has no group ${groupId}`,
       'run xcatha-setup, which registers it, unless a removal has begun on another node',
@@ -111,7 +111,7 @@ export const groupChecks: readonly Check[] = [
   deviceCheck,
   check('group-nodes', 'the group may run on the nodes that are set up, at least two, and on no other', (facts) => {
     const { cib, clusterNodes } = registeredCluster(facts);
-    const obstacles = obstaclesFor('group-nodes', facts);
+    const obstacles = obstaclesOfCheck('group-nodes', facts);
     if (obstacles.length > 0) return mergeFindings(...obstacles);
     const { joined, banned, left } = bansOf(facts);
     const allowed = clusterNodes.filter((node) => !findConstraint(cib, `${locationPrefix}${node}`));
@@ -151,7 +151,7 @@ function bansOf(facts: Facts) {
 export function bannedNodesFinding(facts: Facts): Finding {
   const { banned, left } = bansOf(facts);
   if (banned.length === 0) return ok('no such constraint');
-  const waiting = lastNodeFinding(registeredCluster(facts), facts);
+  const waiting = awaitedNodesFinding(registeredCluster(facts), facts);
   if (waiting) return waiting;
   const own = banned.filter(({ id }) => id.startsWith(locationPrefix)).map(({ node }) => node);
   const remove = remedy`unless it is intended, ${{ deleteConstraint: banned.map(({ id }) => id).join(' ') }}`;

@@ -4,7 +4,7 @@ import { type SelinuxState, selinuxConfig } from '../../host/selinux';
 import { bytesText } from '../../host/storage/directory';
 import { packageName } from '../../xcat/distribution';
 import { NotApplicable, valueOrSkip } from '../fact';
-import { databaseTool, requiredTools, type Tool, usefulTools } from '../facts/tools';
+import { databaseTool, optionalTools, requiredTools, type Tool } from '../facts/tools';
 import { type Check, check, type Facts, settingsOrSkip } from '../questions';
 
 /** systemd refuses to reload with less space free in /run (RELOAD_DISK_SPACE_MIN), and every start needs a reload. */
@@ -13,10 +13,10 @@ const lowBytes = 64 * 1024 * 1024;
 const lowInodes = 500;
 
 /** Runs of xcatha-setup on this node. */
-export type OwnRuns = Pick<Facts, 'atWork' | 'unfinished' | 'removing'>;
+export type SetupRunFacts = Pick<Facts, 'atWork' | 'unfinished' | 'removing'>;
 
 /** Reports a run of xcatha-setup that is in progress on this node, or was interrupted. Throws if that cannot be determined. */
-export function unfinishedRun({ atWork, unfinished, removing }: OwnRuns): Finding | undefined {
+export function unfinishedRun({ atWork, unfinished, removing }: SetupRunFacts): Finding | undefined {
   if (atWork !== undefined) {
     return warning(`xcatha-setup is running on this node (process ${atWork})`, 'wait for it, then check again');
   }
@@ -49,7 +49,7 @@ export const hostChecks: readonly Check[] = [
     const installed = valueOrSkip(facts.tools);
     return mergeFindings(
       toolFinding(installed, requiredTools, true),
-      toolFinding(installed, usefulTools, false),
+      toolFinding(installed, optionalTools, false),
       facts.settings && databaseToolFinding(facts),
     );
   }),

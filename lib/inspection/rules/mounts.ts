@@ -3,8 +3,8 @@ import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountCommand } from '../../cluster/configuration/storage';
 import type { PeerMount } from '../../cluster/state/storage';
 import { type Finding, problem } from '../../findings/finding';
-import { type Command, guarded, type Remedy, remedy } from '../../findings/remedy';
-import { blockNumbers } from '../../host/storage/block-device';
+import { type Command, guardedCommand, type Remedy, remedy } from '../../findings/remedy';
+import { majorMinor } from '../../host/storage/block-device';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
 import { type PackageNames, packageName } from '../../xcat/distribution';
 
@@ -78,7 +78,7 @@ function deviceProblem(device: string, { source, mountPoint, device: mounted }: 
       'correct --device (for a new label or UUID, udevadm trigger makes the link)',
     );
   }
-  const numbers = blockNumbers(device);
+  const numbers = majorMinor(device);
   // Btrfs, which may span several devices, is listed under the major number 0.
   if (numbers === undefined || numbers === mounted || mounted.startsWith('0:')) return undefined;
   return problem(
@@ -96,7 +96,7 @@ export function remountAdvice(filesystem: FileSystemRequest, directory: string):
 /** A second mount would corrupt the file system. */
 function mountByHand(filesystem: FileSystemRequest, directory: string): Command {
   const isStopped = `! crm_resource --locate --resource ${filesystemId} 2>&1 | grep -q 'running on'`;
-  return guarded(isStopped, mountCommand(filesystem, directory), 'the cluster has mounted it');
+  return guardedCommand(isStopped, mountCommand(filesystem, directory), 'the cluster has mounted it');
 }
 
 /** For `mount -t nfs` the kernel reports nfs4. */

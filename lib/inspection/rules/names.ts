@@ -1,10 +1,10 @@
 import { type Finding, listText, ok, problem, warning } from '../../findings/finding';
-import { guarded, type Remedy, remedy } from '../../findings/remedy';
+import { guardedCommand, type Remedy, remedy } from '../../findings/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import type { ResolverObstacle } from '../facts/network-managers';
-import { loopAdvice, type ResolvingFacts } from '../facts/resolving';
+import type { ResolvConfConflict } from '../facts/network-managers';
+import { dnsLoopRemedy, type ResolvingFacts } from '../facts/resolving';
 import { type Check, check, requireActive, settingsOrSkip } from '../questions';
 import { hostnameProblem } from './agreement';
 
@@ -66,7 +66,7 @@ function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFa
   if (loops.length > 0) {
     return warning(
       `named forwards to ${listText(loops)}, which leads back to named, so queries for outside names can time out`,
-      isGivenToResolved ? restart : loopAdvice,
+      isGivenToResolved ? restart : dnsLoopRemedy,
     );
   }
   if (reachesNamed || !setNameserver) return undefined;
@@ -79,7 +79,7 @@ function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFa
 /** How to give each program that writes resolv.conf a first name server. */
 const keeperAdvice: Readonly<Record<string, (ip: string) => Remedy>> = {
   NetworkManager: () =>
-    remedy`replace the link with a file: ${guarded('[ -L /etc/resolv.conf ]', 'cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf', 'it is no link')}`,
+    remedy`replace the link with a file: ${guardedCommand('[ -L /etc/resolv.conf ]', 'cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf', 'it is no link')}`,
   resolvconf: (ip) =>
     `add "nameserver ${ip}" to /etc/resolvconf/resolv.conf.d/head (openresolv: name_servers=${ip} in /etc/resolvconf.conf) and run resolvconf -u`,
   netconfig: (ip) =>
@@ -88,7 +88,7 @@ const keeperAdvice: Readonly<Record<string, (ip: string) => Remedy>> = {
   dhcpcd: (ip) => `add "nameserver ${ip}" to /etc/resolv.conf.head`,
 };
 
-export function resolverFinding(ip: string, obstacle: ResolverObstacle | undefined): Finding | undefined {
+export function resolverFinding(ip: string, obstacle: ResolvConfConflict | undefined): Finding | undefined {
   if (!obstacle) return undefined;
   if ('override' in obstacle) {
     return warning(

@@ -5,7 +5,7 @@ import { sameNetwork } from '../../host/network/ip-address';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { accountDifferences, type Difference, interfaceDifferences, namedInterfaces } from '../facts/node-differences';
+import { accountDifferences, type Difference, interfaceDifferences, tableInterfaces } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
 import {
   type Check,
@@ -16,7 +16,7 @@ import {
   settingsOrSkip,
   storageOrSkip,
 } from '../questions';
-import { toChange, toChangeAddress, versionProblems } from './agreement';
+import { changeAddressAdvice, redoAdvice, versionProblems } from './agreement';
 import { interfaceFindings } from './dhcp';
 
 /** Compares what the nodes have recorded of themselves on the shared directory. */
@@ -41,7 +41,7 @@ export const nodeChecks: readonly Check[] = [
           .map((key) =>
             warning(
               `${record.node}: ${key} ${record[key]}, the group has ${wanted[key]}`,
-              `correct the parameter of the resource; ${key === 'ip' || key === 'hostname' ? toChangeAddress : toChange}`,
+              `correct the parameter of the resource; ${key === 'ip' || key === 'hostname' ? changeAddressAdvice : redoAdvice}`,
             ),
           ),
       ]);
@@ -99,7 +99,7 @@ export const nodeChecks: readonly Check[] = [
     const { site, networks } = valueOrSkip(facts.tables);
     const own = valueOrSkip(facts.addresses).filter((address) => address.ip !== ip);
     const nodes = valuesOfAllNodes(facts, ({ addresses }) => addresses && { addresses }, { addresses: own });
-    const named = namedInterfaces(site, networks);
+    const named = tableInterfaces(site, networks);
     const different = interfaceDifferences(named, nodes, hostname, ip);
     const sources = different.map(({ source }) => source);
     // If site.dhcpinterfaces names an interface that a node lacks, the other DHCP findings only follow from that.
@@ -120,13 +120,13 @@ function setFinding(facts: Facts, { node, set }: NodeRecord): Finding {
   );
 }
 
-export function setsFinding(facts: Facts): Finding {
+export function sameDataSetFinding(facts: Facts): Finding {
   const findings = recordsOf(facts).map((record) => setFinding(facts, record));
   return mergeFindings(ok(storageOrSkip(facts).manifest?.set ?? ''), ...findings);
 }
 
 /** Whether at least two nodes are set up. */
-export function joinedFinding(facts: Facts): Finding {
+export function twoNodesFinding(facts: Facts): Finding {
   const joined = clusterOrSkip(facts).clusterNodes.filter((name) => recordsOf(facts).some(({ node }) => node === name));
   return joined.length > 1 ? ok(listText(joined)) : singleNodeWarning(joined);
 }

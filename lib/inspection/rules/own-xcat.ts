@@ -1,9 +1,9 @@
 import { databaseName } from '../../database/provision';
-import { provisionFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisions';
 import { type Finding, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { addressesOfName } from '../../host/names/name-service';
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import { isIPv4 } from '../../host/network/ip-address';
 import { cfglocFile, parseCfgloc, parseConnection } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
@@ -12,7 +12,7 @@ import type { DatabaseEngine } from '../../xcat/layout';
 
 /** How to tell whether a host is this node. `hosts`: the text of /etc/hosts. */
 interface LocalHost {
-  readonly held: readonly HeldAddress[];
+  readonly held: readonly NicAddress[];
   readonly hosts: string;
 }
 
@@ -20,7 +20,7 @@ interface LocalHost {
  * Refuses a join if this node's xCAT defines far more nodes than the shared data, as when the first set-up ran on the wrong host. `own` and
  * `shared` are node counts; `from` is the node of this cluster that the shared data came from.
  */
-export function leftBehindProblem(
+export function moreLocalNodesProblem(
   own: number,
   shared: number,
   directory: string,
@@ -88,5 +88,5 @@ function isHere(host: string, { held, hosts }: LocalHost): boolean {
 /** A server on this node, with the names that pgsqlsetup and mysqlsetup give. */
 function isStandardLocalDatabase(cfgloc: string, engine: DatabaseEngine, here: LocalHost): boolean {
   const { host, user, database } = parseConnection(cfgloc);
-  return isHere(host, here) && user === provisionFor(engine)?.account && database === databaseName;
+  return isHere(host, here) && user === provisionerFor(engine)?.account && database === databaseName;
 }

@@ -1,9 +1,9 @@
-import { cleanupOf, groupId, locationPrefix, pingId } from '../../cluster/configuration/model';
+import { cleanupRemedy, groupId, locationPrefix, pingId } from '../../cluster/configuration/model';
 import { storageAndParents, storageIds } from '../../cluster/state/dependencies';
 import { drbdClones, promotionScore } from '../../cluster/state/drbd';
 import { moveConstraints } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
-import { bannedByProbe, essentialIds } from '../../cluster/state/probes';
+import { bannedByProbe, requiredPrimitiveIds } from '../../cluster/state/probes';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
 import { type Remedy, remedy, showFailures } from '../../findings/remedy';
 import { ReturnCode } from '../../ocf/return-codes';
@@ -26,7 +26,7 @@ import type { Cluster } from '../facts/cluster';
 // What in a CIB can keep the management node off a node, and how to describe it. Nothing here decides: a suspect is reported only if the
 // scheduler's answer changes without it.
 
-export interface Suspect {
+export interface PossibleCause {
   /** Deleting these from the CIB repairs it. */
   readonly elements: readonly XmlElement[];
   /** Its id is that of the check that reports it, if that is not group-nodes. */
@@ -34,7 +34,7 @@ export interface Suspect {
 }
 
 /** All suspects. If removing either of two would do, the earlier one is reported. */
-export function suspects(cluster: Cluster, node: string): Suspect[] {
+export function possibleCauses(cluster: Cluster, node: string): PossibleCause[] {
   const { cib } = cluster;
   return [
     ...failures(cluster, node),
@@ -46,7 +46,7 @@ export function suspects(cluster: Cluster, node: string): Suspect[] {
   ];
 }
 
-function failures({ cib, situation }: Cluster, node: string): Suspect[] {
+function failures({ cib, situation }: Cluster, node: string): PossibleCause[] {
   const failed = [...failCounts(cib), ...situation.failures.filter(({ code }) => code !== ReturnCode.degraded)].flatMap(
     (one) => (one.node === node ? [withoutInstance(one.resource)] : []),
   );
@@ -55,14 +55,17 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
     ...history.filter(({ attributes }) => withoutInstance(attributes.id ?? '') === id),
     ...attributesOfNode(cib, node).filter(({ attributes }) => attributes.name?.split(/[#:]/)[0] === `fail-count-${id}`),
   ];
-  const essentialFirst = new Set([...essentialIds(cib), ...primitives(cib).map(({ attributes: { id = '' } }) => id)]);
+  const essentialFirst = new Set([
+    ...requiredPrimitiveIds(cib),
+    ...primitives(cib).map(({ attributes: { id = '' } }) => id),
+  ]);
   const probed = bannedByProbe(cib, node, [...essentialFirst]);
-  const suspect = (ids: readonly string[], finding: Finding | undefined): Suspect[] =>
+  const suspect = (ids: readonly string[], finding: Finding | undefined): PossibleCause[] =>
     finding ? [{ elements: ids.flatMap(recordsOf), finding: { ...finding, id: 'cluster-nodes' } }] : [];
   return [
     ...suspect(probed, probeFinding(cib, node, probed)),
     ...[...new Set(failed)].flatMap((id) => {
-      const cleanup = isOwn(cib, id) ? cleanupWithStorage(cib, [id]) : { cleanup: id };
+      const cleanup = isOwn(cib, id) ? cleanupCommands(cib, [id]) : { cleanup: id };
       const advice = remedy`fix the cause, then ${cleanup}; without a cleanup, the fail count lasts until failure-timeout`;
       return suspect([id], warning(`${node} cannot take over because of the fail count of ${id}`, advice));
     }),
@@ -70,7 +73,7 @@ function failures({ cib, situation }: Cluster, node: string): Suspect[] {
 }
 
 /** Whether a node is still banned by a probe that returned "not installed". */
-export function probeFinding(cib: Cib, name: string, resources = essentialIds(cib)): Finding | undefined {
+export function probeFinding(cib: Cib, name: string, resources = requiredPrimitiveIds(cib)): Finding | undefined {
   const ids = bannedByProbe(cib, name, resources);
   if (ids.length === 0) return undefined;
   const foreign = ids
@@ -83,22 +86,22 @@ export function probeFinding(cib: Cib, name: string, resources = essentialIds(ci
 }
 
 /** The cleanup commands for these resources. Storage resources get their own, because a cleanup of the group does not reach them. */
-export function cleanupWithStorage(cib: Cib, ids: readonly string[]): Remedy {
+export function cleanupCommands(cib: Cib, ids: readonly string[]): Remedy {
   const storage = storageIds(cib).filter((id) => ids.includes(id));
   const own = ids.filter((id) => !storage.includes(id));
-  return [...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupOf(own)] : [])];
+  return [...storage.map((cleanup) => ({ cleanup })), ...(own.length > 0 ? [cleanupRemedy(own)] : [])];
 }
 
 function isOwn(cib: Cib, id: string): boolean {
-  return [groupId, ...essentialIds(cib), ...storageAndParents(cib)].includes(id);
+  return [groupId, ...requiredPrimitiveIds(cib), ...storageAndParents(cib)].includes(id);
 }
 
-function metaAttributes(cib: Cib): Suspect[] {
+function metaAttributes(cib: Cib): PossibleCause[] {
   return descendants(cib.configuration, 'meta_attributes').flatMap((set) => {
     const id = set.parent?.attributes.id;
     return set.children.flatMap((pair) => {
       const { name, value = '' } = pair.attributes;
-      const suspect = (state: string, repair: Remedy): Suspect[] => {
+      const suspect = (state: string, repair: Remedy): PossibleCause[] => {
         const finding = problem(
           id === undefined ? `rsc_defaults has ${name}=${value}` : `${id} ${state} (${name}=${value})`,
           remedy`when the work is done, ${id === undefined ? { command: `crm_attribute --type rsc_defaults --name ${name} --delete` } : repair}`,
@@ -113,7 +116,7 @@ function metaAttributes(cib: Cib): Suspect[] {
   });
 }
 
-function properties(cib: Cib, node: string): Suspect[] {
+function properties(cib: Cib, node: string): PossibleCause[] {
   const health = attributesOfNode(cib, node)
     .map(({ attributes: { name = '', value } }) => `${name}=${value}`)
     .filter((pair) => pair.startsWith('#health') && !pair.endsWith('=green'));
@@ -148,7 +151,7 @@ export function notSetUpFinding(cib: Cib, node: string): Finding | undefined {
   );
 }
 
-function locations(cib: Cib, node: string): Suspect[] {
+function locations(cib: Cib, node: string): PossibleCause[] {
   const moves = moveConstraints(cib);
   return constraints(cib)
     .filter(({ name }) => name === 'rsc_location')
@@ -205,7 +208,7 @@ function testedAttributes(constraint: XmlElement): string[] {
   return [...new Set(names.flatMap((name) => (name && !/^#(uname|id|kind)$/.test(name) ? [name] : [])))];
 }
 
-function ties(cib: Cib, node: string): Suspect[] {
+function ties(cib: Cib, node: string): PossibleCause[] {
   return foreignTies(cib).map((constraint) => {
     const { id = '', ticket } = constraint.attributes;
     const named = [...namedResources(constraint), ...(ticket ? [`the ticket ${ticket}`] : [])];
@@ -218,7 +221,7 @@ function ties(cib: Cib, node: string): Suspect[] {
 }
 
 /** DRBD's agent raises a node's score only at its first monitor after a synchronisation. */
-function promotionScores({ cib, clusterNodes }: Cluster, node: string): Suspect[] {
+function promotionScores({ cib, clusterNodes }: Cluster, node: string): PossibleCause[] {
   return drbdClones(cib).flatMap((clone) => {
     const own = promotionScore(cib, clone, node)?.attributes.value;
     const higher = clusterNodes

@@ -27,7 +27,7 @@ export interface RemovalState {
  * Whether another set has replaced this node's: this one was copied back to a node, or the management node, which runs elsewhere,
  * uses the other one. Then there is nothing to copy back here, and the group belongs to the other set.
  */
-export function isReplaced(place: Omit<RemovalState, 'directory'>): boolean {
+export function isDataSetSuperseded(place: Omit<RemovalState, 'directory'>): boolean {
   const { node, set, found, registered, active } = place;
   if (found === undefined || found === set || place.copyingBack) return false;
   const runsOnIt = active !== undefined && active !== node && active === place.lastOwner;
@@ -37,7 +37,7 @@ export function isReplaced(place: Omit<RemovalState, 'directory'>): boolean {
 export const lostStorageAdvice = remedy`if the storage is lost, run xcatha-setup restore with a backup, or give up its data with ${{ command: 'xcatha-setup remove --without-storage' }}`;
 
 /** Why the data must not be given up. `active`: the node on which all resources run. */
-export function abandonProblem(active: string | undefined): Finding | undefined {
+export function discardDataProblem(active: string | undefined): Finding | undefined {
   if (active === undefined) return undefined;
   return problem(
     `the management node runs on ${active}, so its storage is not lost`,
@@ -48,7 +48,7 @@ export function abandonProblem(active: string | undefined): Finding | undefined 
 /** Why a removal cannot begin here; undefined when it can. */
 export function removalProblem(place: RemovalState): Finding | undefined {
   const { node, directory, set, found, registered, copyingBack, active, lastOwner } = place;
-  if (isReplaced(place)) return undefined;
+  if (isDataSetSuperseded(place)) return undefined;
   if (found !== undefined && found !== set) {
     const advice = `mount the right storage there, or, if it has replaced this node's, start the management node on another node and run it again`;
     return problem(`${directory} holds data set ${found}, this node belongs to ${set}`, advice);

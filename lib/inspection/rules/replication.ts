@@ -2,7 +2,7 @@ import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../
 import { bans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/situation';
 import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
-import { guarded, remedy, showFailures } from '../../findings/remedy';
+import { guardedCommand, remedy, showFailures } from '../../findings/remedy';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
@@ -59,13 +59,13 @@ export function isAvailable({ situation }: Cluster, node: string): boolean {
 }
 
 /** What is wrong with the copies on a node. For a passive node, that is why it cannot take over. */
-export function copyFinding(cluster: Cluster, node: string): Finding | undefined {
+export function replicaFinding(cluster: Cluster, node: string): Finding | undefined {
   const findings = cluster.replications.flatMap((replication) => judgeCopy(cluster, replication, node) ?? []);
   return findings.length > 0 ? mergeFindings(...findings) : undefined;
 }
 
 /** Reports that no node is active because the only available one, this node, has outdated data. */
-export function outdatedSurvivor(cluster: Cluster): Finding | undefined {
+export function outdatedReplicaFinding(cluster: Cluster): Finding | undefined {
   if (!isAlone(cluster)) return undefined;
   return cluster.replications
     .filter((replication) => writers(cluster, replication).length === 0)
@@ -113,7 +113,7 @@ function suspendedFinding(resource: string, node: string, reason: string): Findi
   const advice = reason.includes('fencing')
     ? remedy`DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages and the fencing history: ${{ command: 'journalctl -g crm-fence-peer' }} ${{ command: "stonith_admin --history '*' --verbose" }}`
     : reason === 'user'
-      ? remedy`when the work is done, on ${node}: ${guarded(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`
+      ? remedy`when the work is done, on ${node}: ${guardedCommand(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`
       : 'restore the connection to a node with current data';
   return problem(`I/O on DRBD ${resource} is suspended on ${node} (${reason})`, advice);
 }

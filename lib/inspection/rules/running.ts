@@ -1,5 +1,5 @@
 import { groupFailures } from '../../cluster/state/failures';
-import { failedText, isStarted, whyUnknown } from '../../cluster/state/situation';
+import { failedActionText, isStarted, whyUnknown } from '../../cluster/state/situation';
 import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { type Remedy, reasonsPage, remedy, showFailures } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
@@ -12,12 +12,12 @@ import {
   clusterOrSkip,
   type Facts,
   isGroupInTransition,
-  obstaclesFor,
+  obstaclesOfCheck,
   registeredCluster,
   storageOrSkip,
 } from '../questions';
-import { cleanupWithStorage } from './placement-causes';
-import { outdatedSurvivor } from './replication';
+import { cleanupCommands } from './placement-causes';
+import { outdatedReplicaFinding } from './replication';
 
 const commandInReason = new RegExp(`${commandMark}(.*?)(?=; |$)`, 'g');
 
@@ -43,7 +43,7 @@ export function reasonFinding(reason: string, host = 'the active node'): Finding
 
 /** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
 export function degradedFindings(facts: Facts): Finding[] {
-  const obstacles = obstaclesFor('group-degraded', facts);
+  const obstacles = obstaclesOfCheck('group-degraded', facts);
   if (obstacles.length > 0) return obstacles;
   return groupFailures(clusterOrSkip(facts)).degraded.map(({ resource, node, reason }) => ({
     remedy: `${reasonsPage} explains the id in brackets`,
@@ -55,11 +55,11 @@ export function degradedFindings(facts: Facts): Finding[] {
 export function groupCleanup(cluster: Cluster): Remedy {
   const { failed, counts } = groupFailures(cluster);
   const missing = cluster.situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
-  return cleanupWithStorage(cluster.cib, [...missing, ...[...failed, ...counts].map(({ resource }) => resource)]);
+  return cleanupCommands(cluster.cib, [...missing, ...[...failed, ...counts].map(({ resource }) => resource)]);
 }
 
 /** Checks of the group's runtime state. */
-export const runningChecks: readonly Check[] = [
+export const groupStateChecks: readonly Check[] = [
   check('group-started', 'all resources are started on one node', (facts) => {
     const cluster = registeredCluster(facts);
     const { situation } = cluster;
@@ -69,7 +69,7 @@ export const runningChecks: readonly Check[] = [
     const places = situation.resources.map(
       ({ id, role, nodes }) => `${id} ${role}${nodes.length > 0 ? ` on ${nodes.join(' and ')}` : ''}`,
     );
-    const survivor = outdatedSurvivor(cluster);
+    const survivor = outdatedReplicaFinding(cluster);
     if (survivor) return survivor;
     if (isGroupInTransition(cluster))
       return warning(
@@ -85,7 +85,7 @@ export const runningChecks: readonly Check[] = [
     const { failed, counts } = groupFailures(cluster);
     if (failed.length === 0 && counts.length === 0) return ok('no failed action and no fail count');
     const evidence = [
-      ...failed.map(failedText),
+      ...failed.map(failedActionText),
       ...counts.map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
     ];
     const advice = remedy`repair the cause (${reasonsPage} explains the id in brackets), then ${groupCleanup(cluster)}`;

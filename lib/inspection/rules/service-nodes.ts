@@ -1,7 +1,7 @@
 import { type Finding, mergeFindings, ok, sampleText, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { commandText, groupedBy } from '../../xcat/references/change';
-import { bypassingNetworks } from '../../xcat/references/service-nodes';
+import { networksBypassingServiceNodes } from '../../xcat/references/service-nodes';
 import { xcatmasterKeyword } from '../../xcat/tables';
 import { valueOrSkip } from '../fact';
 import { type Check, check, type Facts, requireTables } from '../questions';
@@ -30,7 +30,7 @@ function answersFinding(facts: Facts): Finding {
 }
 
 function tftpFindings(facts: Facts): Finding[] {
-  const networks = bypassingNetworks(valueOrSkip(facts.tables), valueOrSkip(facts.addressing));
+  const networks = networksBypassingServiceNodes(valueOrSkip(facts.tables), valueOrSkip(facts.addressing));
   return networks.map(({ netname: object = '', tftpserver: found = '' }) => {
     const command = commandText({
       table: 'networks',

@@ -8,7 +8,7 @@ import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../questions';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
 import { degradedFindings, reasonFinding } from './running';
-import { managedUnitStarters } from './unit-starters';
+import { managedActivatorFindings } from './unit-starters';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
 export const serviceChecks: readonly Check[] = [
@@ -26,7 +26,7 @@ export const serviceChecks: readonly Check[] = [
             `enabled at boot: ${listText(enabled)}`,
             remedy`an upgrade often enables them; they would run outside the cluster: ${{ command: `systemctl disable ${enabled.join(' ')}` }}`,
           ),
-      ...valueOrSkip(facts.starters).managed.flatMap(managedUnitStarters),
+      ...valueOrSkip(facts.starters).managed.flatMap(managedActivatorFindings),
     );
   }),
   check('services-running', 'the managed services run on the active node only', (facts) => {

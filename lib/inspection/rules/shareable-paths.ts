@@ -19,7 +19,7 @@ export const hostPaths: readonly string[] = [
 ];
 
 /** What a path is judged against. */
-export interface SharedPlaces {
+export interface SharedLayout {
   readonly directory: string;
   readonly database: DatabaseEngine;
   /** The other paths that are shared, beside xCAT's standard ones. */
@@ -27,7 +27,7 @@ export interface SharedPlaces {
 }
 
 /** Why a path cannot be shared, judged by its name alone. The text follows the path in a message. */
-export function sharePathProblem(text: string, { directory, database, shares }: SharedPlaces): string | undefined {
+export function sharePathProblem(text: string, { directory, database, shares }: SharedLayout): string | undefined {
   const malformed = absolutePathProblem(text);
   if (malformed) return malformed;
   const path = trimSlash(text);

@@ -1,7 +1,7 @@
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import type { AttachMode } from '../../host/storage/attachment';
-import { type DirectoryFacts, isOpenToAll } from '../../host/storage/directory';
+import { type DirectoryFacts, isUnsafelyWritable } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { type Check, check, type Facts, settingsOrSkip, storageOrSkip } from '../questions';
@@ -100,7 +100,7 @@ export function accessFindings(directory: string, { writable, mode }: DirectoryF
     (mode & 0o001) !== 0
       ? ok(seen)
       : problem(`${directory} has ${seen}`, `the web server and tftp cannot read through it: chmod o+x ${directory}`),
-    isOpenToAll(mode)
+    isUnsafelyWritable(mode)
       ? problem(`any user can replace files in ${directory} (${seen})`, `chmod go-w ${directory}`)
       : ok(''),
   ];

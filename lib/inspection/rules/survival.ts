@@ -17,7 +17,7 @@ import { type Device, mayFence } from '../../pacemaker/fencing/devices';
 import { levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { keepsQuorumWithout } from '../../pacemaker/votequorum';
 import type { Cluster } from '../facts/cluster';
-import type { Loss } from '../facts/forecast';
+import type { NodeLoss } from '../facts/forecast';
 import { crmHandlers } from '../facts/replication';
 import { failedDeviceFinding } from './failed-devices';
 
@@ -46,7 +46,7 @@ export function quorumFinding(cib: Cib, corosync: string, handlers: readonly Crm
 /** Whether the other nodes would keep quorum, by the votes that they have now. If votequorum does not answer, by corosync.conf. */
 export function votesFinding(
   { cib, situation, replications }: Cluster,
-  { node, votes, corosync }: Pick<Loss, 'node' | 'votes' | 'corosync'>,
+  { node, votes, corosync }: Pick<NodeLoss, 'node' | 'votes' | 'corosync'>,
 ): Finding | undefined {
   const handlers = crmHandlers(replications);
   if (!needsQuorum(cib, handlers)) return undefined;
@@ -77,7 +77,11 @@ export function votesFinding(
 }
 
 /** Why the other nodes could not, or might not, fence the lost one. `after` holds the resources as the scheduler would place them, if that is known. */
-export function fencingFindings(cluster: Cluster, loss: Loss, after: readonly ResourceStatus[] | undefined): Finding[] {
+export function fencingFindings(
+  cluster: Cluster,
+  loss: NodeLoss,
+  after: readonly ResourceStatus[] | undefined,
+): Finding[] {
   const { node, corosync, traits } = loss;
   if (!fencingState(cluster.cib).enabled) return [];
   const fencing = readFencing(cluster.cib, traits);

@@ -1,18 +1,18 @@
-import { cleanupOf, forResources, groupId } from '../../cluster/configuration/model';
+import { cleanupRemedy, groupId, remedyForResources } from '../../cluster/configuration/model';
 import { groupFailures } from '../../cluster/state/failures';
-import { stoppedOnPurpose } from '../../cluster/state/group';
-import type { NodeStatus, ResourceStatus, Situation } from '../../cluster/state/situation';
+import { disabledResourceIds } from '../../cluster/state/group';
+import type { ClusterStatus, NodeStatus, ResourceStatus } from '../../cluster/state/situation';
 import { type Finding, headed, listText, mergeFindings, problem, warning } from '../../findings/finding';
-import { onlyWithout, reasonsPage, remedy } from '../../findings/remedy';
+import { onlyIfGone, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
 import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue } from '../../pacemaker/cib';
 import { corosyncValues } from '../../pacemaker/corosync';
 import { type Fact, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
-import type { Forecast, SimulationResult } from '../facts/forecast';
+import type { Simulation, SimulationResult } from '../facts/forecast';
 import { promotionObstacles } from './fence-peer';
 import { notSetUpFinding, probeFinding } from './placement-causes';
-import { copyFinding } from './replication';
+import { replicaFinding } from './replication';
 import { fencingFindings, ignoresQuorum, votesFinding } from './survival';
 
 /** Something that keeps a node from taking over. */
@@ -27,7 +27,7 @@ export interface Obstacle extends Finding {
  * What keeps a node from taking over, in the event that the forecast is for. `status`, `check`, the metrics, the readiness test, a move
  * and the drill all go by this, and only filter it.
  */
-export function takeoverObstacles(cluster: Cluster, forecast: Forecast, node: string): Obstacle[] {
+export function takeoverObstacles(cluster: Cluster, forecast: Simulation, node: string): Obstacle[] {
   const status = cluster.situation.nodes.find(({ name }) => name === node);
   const state = nodeFinding(node, status);
   const notSetUp = notSetUpFinding(cluster.cib, node);
@@ -70,7 +70,7 @@ export function startObstacle(id: ReasonId | undefined, reason: string): Obstacl
 
 /** A host that joined the cluster without its packages has no copy either, but the repair begins with the packages. */
 function copyObstacles(cluster: Cluster, node: string): Obstacle[] {
-  const copy = copyFinding(cluster, node);
+  const copy = replicaFinding(cluster, node);
   const probe = copy && probeFinding(cluster.cib, node);
   return probe ? reportedBy('cluster-nodes', [probe]) : reportedBy('drbd-replication', [copy]);
 }
@@ -98,7 +98,7 @@ function placementObstacles(outcome: Fact<SimulationResult>, node: string): Obst
 }
 
 /** The other nodes that can take over from a node, and why the rest cannot. */
-export function successors(cluster: Cluster, node: string, obstaclesOf: (other: string) => readonly Obstacle[]) {
+export function failoverTargets(cluster: Cluster, node: string, obstaclesOf: (other: string) => readonly Obstacle[]) {
   const others = cluster.clusterNodes.filter((name) => name !== node);
   const alone = problem('the cluster has only this node', 'add a second one');
   return {
@@ -139,7 +139,7 @@ export function groupObstacles({ cib, situation }: GroupState, corosync?: string
     const advice = remedy`${unmanaged.remedy ?? ''}; the cluster first fences ${node}, unless ${node} has rejoined`;
     found.push({ ...problem(evidence, advice), id: 'group-unmanaged' });
   } else if (unmanaged) found.push({ ...unmanaged, id: 'group-unmanaged' });
-  for (const id of stoppedOnPurpose(cib)) {
+  for (const id of disabledResourceIds(cib)) {
     found.push({ ...problem(`${id} has been stopped by an administrator`, { start: id }), id: 'group-stopped' });
   }
   return found;
@@ -163,7 +163,7 @@ function noQuorumFinding({ cib, situation }: GroupState, corosync: string | unde
   );
 }
 
-function unmanagedFinding({ resources, nodes, maintenanceMode, absentNode }: Situation): Finding | undefined {
+function unmanagedFinding({ resources, nodes, maintenanceMode, absentNode }: ClusterStatus): Finding | undefined {
   const when = absentNode ? 'to start the management node now' : 'when the work is done';
   if (maintenanceMode) {
     const end = { setProperty: { name: 'maintenance-mode', value: 'false' } };
@@ -174,15 +174,15 @@ function unmanagedFinding({ resources, nodes, maintenanceMode, absentNode }: Sit
   if (blocked.length > 0) {
     return warning(
       `blocked after a failed stop: ${blocked.join(', ')}`,
-      remedy`fix the cause, then ${cleanupOf(blocked)}`,
+      remedy`fix the cause, then ${cleanupRemedy(blocked)}`,
     );
   }
   const inMaintenance = (resource: ResourceStatus) =>
     nodes.find((one) => one.maintenance && resource.nodes.includes(one.name));
   const ids = unmanaged.filter((resource) => !inMaintenance(resource)).map(({ id }) => id);
   if (ids.length > 0) {
-    const manage = forResources((id) => ({ manage: id }), ids);
-    const end = forResources((id) => ({ endMaintenance: id }), ids);
+    const manage = remedyForResources((id) => ({ manage: id }), ids);
+    const end = remedyForResources((id) => ({ endMaintenance: id }), ids);
     return warning(`unmanaged, so it does not move: ${ids.join(', ')}`, remedy`${when}, ${manage}, ${end}`);
   }
   const node = unmanaged[0] && inMaintenance(unmanaged[0])?.name;
@@ -193,7 +193,7 @@ function unmanagedFinding({ resources, nodes, maintenanceMode, absentNode }: Sit
 
 /** Whether the state of a node keeps it from running resources. */
 export function nodeFinding(name: string, node: NodeStatus | undefined): Finding | undefined {
-  const confirm = remedy`switch ${name} off by hand, and only when it is certainly off, confirm that: ${onlyWithout(name, `stonith_admin --confirm ${name}`)}`;
+  const confirm = remedy`switch ${name} off by hand, and only when it is certainly off, confirm that: ${onlyIfGone(name, `stonith_admin --confirm ${name}`)}`;
   if (node?.isUnseen) {
     return problem(
       `${name} has not joined the cluster, and is not known to be off`,

@@ -1,4 +1,4 @@
-import { stoppedOnPurpose, waitsForLastNode } from '../../cluster/state/group';
+import { disabledResourceIds, isBannedEverywhere } from '../../cluster/state/group';
 import { type Finding, listText, problem } from '../../findings/finding';
 import { remedy, undoRun } from '../../findings/remedy';
 import { valueIfKnown } from '../fact';
@@ -12,10 +12,10 @@ export type DataFacts = Pick<Facts, 'cluster' | 'role' | 'settings' | 'storage' 
   Partial<Pick<Facts, 'corosync'>>;
 
 /** A data set that cannot start, because its set-up or restore has not finished. */
-export function unfinishedData(cluster: Cluster, facts: DataFacts): Finding | undefined {
+export function unfinishedSetupFinding(cluster: Cluster, facts: DataFacts): Finding | undefined {
   const storage = valueIfKnown(facts.storage);
   if (storage?.manifest) return undefined;
-  const isStopped = stoppedOnPurpose(cluster.cib).length > 0;
+  const isStopped = disabledResourceIds(cluster.cib).length > 0;
   const node = storage?.unfinishedOn ?? (isStopped && valueIfKnown(facts.unfinished) ? cluster.node : undefined);
   if (node === undefined) return undefined;
   return problem(
@@ -25,8 +25,8 @@ export function unfinishedData(cluster: Cluster, facts: DataFacts): Finding | un
 }
 
 /** A group that is registered stopped, with the nodes that it waits for as far as this node can tell. */
-export function lastNodeFinding({ cib, clusterNodes, node }: Cluster, facts: DataFacts): Finding | undefined {
-  if (!waitsForLastNode(cib)) return undefined;
+export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts: DataFacts): Finding | undefined {
+  if (!isBannedEverywhere(cib)) return undefined;
   const records = valueIfKnown(facts.storage)?.records ?? [];
   const expected = records.find(({ nodes }) => nodes)?.nodes ?? clusterNodes;
   const others = expected.filter((name) => name !== node && !records.some((record) => record.node === name));
@@ -39,9 +39,9 @@ export function lastNodeFinding({ cib, clusterNodes, node }: Cluster, facts: Dat
 
 /** The same as groupObstacles, without the advice to start a group that has no complete data. */
 export function startObstacles(cluster: Cluster, facts: DataFacts): Finding[] {
-  const unfinished = unfinishedData(cluster, facts);
+  const unfinished = unfinishedSetupFinding(cluster, facts);
   const obstacles = groupObstacles(cluster, facts.corosync);
-  const waiting = lastNodeFinding(cluster, facts);
+  const waiting = awaitedNodesFinding(cluster, facts);
   if (waiting) return [...obstacles, waiting];
   if (unfinished) return [...obstacles.filter(({ id }) => id !== 'group-stopped'), unfinished];
   if (valueIfKnown(facts.storage)?.manifest) return obstacles;

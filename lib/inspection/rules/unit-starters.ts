@@ -1,11 +1,11 @@
 import { type Finding, listText, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import type { Starters } from '../../host/programs/unit-starters';
+import type { UnitActivators } from '../../host/programs/unit-starters';
 
 // Only the cluster may start its units. Anything else would run them on the passive node, or cancel a stop and get the node fenced.
 
 /** Reports what can start a site unit outside the cluster and cannot be corrected by the set-up. */
-export function foreignStarters({ name, others }: Pick<Starters, 'name' | 'others'>): Finding[] {
+export function activatorFindings({ name, others }: Pick<UnitActivators, 'name' | 'others'>): Finding[] {
   if (others.length === 0) return [];
   return [
     problem(
@@ -16,6 +16,6 @@ export function foreignStarters({ name, others }: Pick<Starters, 'name' | 'other
 }
 
 /** For a unit of xcat-services or xcat-db, which is never socket-activated. */
-export function managedUnitStarters({ name, sockets, others }: Starters): Finding[] {
-  return foreignStarters({ name, others: [...sockets, ...others] });
+export function managedActivatorFindings({ name, sockets, others }: UnitActivators): Finding[] {
+  return activatorFindings({ name, others: [...sockets, ...others] });
 }

@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { placesText } from '../../host/network/addresses';
+import { addressesText } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { sshSocket } from '../../services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
-import { type Check, check, isActive, requireFinished, settingsOrSkip } from '../questions';
+import { type Check, check, isActive, settingsOrSkip, skipIfUnfinished } from '../questions';
 
 /** Checks that only the active node has the virtual address, that only the cluster adds or removes it, and that ssh to it works. */
 export const networkChecks: readonly Check[] = [
@@ -19,14 +19,14 @@ export const networkChecks: readonly Check[] = [
     if (!isActive(facts)) {
       if (!place) return ok(`${ip} is on no interface`);
       const advice = 'two hosts answer for it: remove it here with ip address delete, and find out who added it';
-      return problem(placesText(places), advice);
+      return problem(addressesText(places), advice);
     }
     if (!place)
       return problem(`${ip} is on no interface of this node`, 'the cluster starts it again; find out who removed it');
     const right = (nic ?? place.nic) === place.nic && (prefix ?? place.prefix) === place.prefix;
-    if (right && places.length === 1) return ok(placesText(places));
+    if (right && places.length === 1) return ok(addressesText(places));
     const expected = `expected only /${prefix ?? place.prefix} on ${nic ?? place.nic}`;
-    return problem(`${placesText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
+    return problem(`${addressesText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
   }),
   check('vip-unique', 'no other host answers for the address', (facts) => {
     const { ip, nic } = settingsOrSkip(facts);
@@ -59,7 +59,7 @@ export const networkChecks: readonly Check[] = [
   }),
   check('vip-ssh', 'ssh to the virtual address gets the same host key on every node', (facts) => {
     const settings = settingsOrSkip(facts);
-    requireFinished(facts);
+    skipIfUnfinished(facts);
     const ssh = valueOrSkip(facts.ssh);
     if (ssh.state === 'no-sshd') throw new NotApplicable('sshd does not run on this node');
     if (ssh.state === 'masked') throw new NotApplicable(`${sshSocket} is masked`);

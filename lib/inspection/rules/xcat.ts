@@ -15,7 +15,7 @@ import { redact } from '../../ocf/secrets';
 import { engineOf } from '../../xcat/cfgloc';
 import { bootFilesText } from '../../xcat/references/boot-files';
 import { commandText } from '../../xcat/references/change';
-import { corrections, uncorrectable } from '../../xcat/references/corrections';
+import { corrections, manualFixLines } from '../../xcat/references/corrections';
 import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-host-settings';
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
@@ -120,7 +120,7 @@ function flowControlFinding(facts: Facts): Finding | undefined {
 }
 
 function uncorrectableFinding(facts: Facts): Finding | undefined {
-  const found = uncorrectable(tablesOrSkip(facts), valueOrSkip(facts.addressing));
+  const found = manualFixLines(tablesOrSkip(facts), valueOrSkip(facts.addressing));
   if (found.length === 0) return undefined;
   return warning(
     `${sampleText(found, shownRows)}, in a network without a virtual address`,

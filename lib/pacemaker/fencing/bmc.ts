@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { uptimeSeconds } from '../../host/clock';
 import { askBmc } from '../../host/network/datagrams';
-import { recall, remember } from '../../host/run-state';
+import { loadState, storeState } from '../../host/run-state';
 import { raceTimeout } from '../../ocf/deadline';
 import type { Cib } from '../cib';
 import { type Device, isIpmi, mayFence } from './devices';
@@ -19,14 +19,14 @@ const incidentSeconds = 300;
  * Returns why the arbiter on `self` should pass on to the target's next level, if it should. It does so once in each incident: its next call
  * is for that level, and if that fails too, Pacemaker's further attempts give the BMC its full time.
  */
-export async function whySkipBmc(cib: Cib, target: string, self: string): Promise<string | undefined> {
+export async function whySkipBmcLevel(cib: Cib, target: string, self: string): Promise<string | undefined> {
   const { id, params = {} } = bmcWithFallback(readFencing(cib), target, self) ?? {};
   const host = params.ip ?? params.ipaddr;
   if (host === undefined) return undefined;
   const memory = `bmc-skipped+${encodeURIComponent(target)}`;
-  const wasSkipped = uptimeSeconds() - Number(recall(memory)) < incidentSeconds;
+  const wasSkipped = uptimeSeconds() - Number(loadState(memory)) < incidentSeconds;
   if (!wasSkipped && !(await isSilent(host, Number(params.ipport ?? 623)))) return undefined;
-  remember(memory, uptimeSeconds());
+  storeState(memory, uptimeSeconds());
   return wasSkipped ? undefined : `${id} is skipped for the next fencing level: the BMC at ${host} does not answer`;
 }
 

@@ -1,11 +1,11 @@
-import { forget, recall, remember } from '../../host/run-state';
+import { dropState, loadState, storeState } from '../../host/run-state';
 import type { Cib } from '../cib';
 import { epochSecondsOf } from '../time';
 import { longestDelayMs } from './timing';
-import { readFencing, whyConsentIsUnsafe } from './topology';
+import { readFencing, whyArbiterMustRefuse } from './topology';
 
 /** One call of the arbiter. */
-export interface Attempt {
+export interface FencingAttempt {
   readonly target: string;
   /** This node. */
   readonly self: string;
@@ -26,20 +26,20 @@ const outdated = 'this attempt may have begun before its fencing level was repai
  * Returns why the arbiter must refuse an attempt, if it must. Pacemaker retries a refused fencing at once, and each attempt keeps the level
  * that it began with. So an attempt is likely to be in progress when the level is repaired, and still has the arbiter as its last device.
  */
-export function whyRefuse(cib: Cib, { target, self, action, startedAt }: Attempt): string | undefined {
+export function whyRefuseFencing(cib: Cib, { target, self, action, startedAt }: FencingAttempt): string | undefined {
   const fencing = readFencing(cib);
-  const reason = whyConsentIsUnsafe(fencing, target, self);
+  const reason = whyArbiterMustRefuse(fencing, target, self);
   if (startedAt === undefined) return reason;
   // In a level with several devices the fencer asks for "off", so "reboot" means that no device follows the arbiter.
   if (action === 'reboot') return reason ?? outdated;
   // With stonith-action=off, only the timing reveals an outdated attempt. A refused "off" ends its attempt.
   const memory = `fencing-refused+${encodeURIComponent(target)}`;
   if (reason !== undefined) {
-    remember(memory, true);
+    storeState(memory, true);
     return reason;
   }
-  if (recall(memory) === undefined) return undefined;
-  forget(memory);
+  if (loadState(memory) === undefined) return undefined;
+  dropState(memory);
   const changedAt = 1000 * epochSecondsOf(cib.configuration.parent?.attributes['cib-last-written'] ?? '');
   const isLater = changedAt > 0 && changedAt < startedAt - launchMs - longestDelayMs(fencing);
   return isLater ? undefined : outdated;

@@ -10,7 +10,7 @@ import {
 } from '../cib';
 
 /** Used instead of a node name for a device that can fence any node and identifies the target itself, or by pcmk_host_map. */
-export const everyNode = 'all';
+export const anyTarget = 'all';
 
 export const arbiterId = 'fence-xcatha';
 
@@ -47,7 +47,7 @@ export function fenceId(node: string): string {
 export type DeviceKind = 'power' | 'watchdog' | 'kdump' | 'storage' | 'arbiter';
 
 /** Properties of a device, read from its agent's meta-data or its SBD disk. */
-export interface Traits {
+export interface DeviceProperties {
   readonly cutsStorage: boolean;
   /** A node has to register with the storage before it may use it. */
   readonly needsUnfencing: boolean;
@@ -56,13 +56,13 @@ export interface Traits {
 }
 
 /** The traits by device id, for the devices whose agents could be queried. */
-export type KnownTraits = Readonly<Record<string, Traits | undefined>>;
+export type PropertiesById = Readonly<Record<string, DeviceProperties | undefined>>;
 
 /** A fencing device, registered or about to be. */
 export type Device = Readonly<ReturnType<typeof newDevice>>;
 
 /** The cluster's fencing devices, with the implicit one of diskless SBD. */
-export function readDevices(cib: Cib, traits: KnownTraits = {}): Device[] {
+export function readDevices(cib: Cib, traits: PropertiesById = {}): Device[] {
   const configured = primitives(cib)
     .filter(({ attributes }) => attributes.class === 'stonith')
     .map((element): Device => {
@@ -88,7 +88,7 @@ export function newDevice(
   id: string,
   agent: string,
   params: Readonly<Record<string, string>>,
-  traits: Traits = assumedTraits(agent),
+  traits: DeviceProperties = assumedTraits(agent),
 ) {
   return {
     id,
@@ -107,12 +107,12 @@ export function newDevice(
 }
 
 /** For an agent whose meta-data has not been read. */
-function assumedTraits(agent: string, providesUnfencing = false): Traits {
+function assumedTraits(agent: string, providesUnfencing = false): DeviceProperties {
   const needsUnfencing = providesUnfencing || agent === 'fence_scsi' || agent === 'fence_mpath';
   return { cutsStorage: needsUnfencing, needsUnfencing };
 }
 
-function kindOf(agent: string, { cutsStorage }: Traits): DeviceKind {
+function kindOf(agent: string, { cutsStorage }: DeviceProperties): DeviceKind {
   if (agent === 'fence_xcatha' || agent.startsWith('fence_heuristics_')) return 'arbiter';
   if (agent === 'fence_kdump' || agent === 'external/kdumpcheck') return 'kdump';
   if (agent === 'fence_watchdog') return 'watchdog';
@@ -149,7 +149,7 @@ export function hasWatchdog(cib: Cib): boolean {
 }
 
 /** Whether a device does anything to its target when it is asked for "off", as every device behind the arbiter is. */
-export function actsOnTarget({ kind, params }: Device): boolean {
+export function reallyFences({ kind, params }: Device): boolean {
   return kind !== 'arbiter' && !/^(monitor|metadata|status|list|on)$/i.test(params.pcmk_off_action ?? '');
 }
 

@@ -12,7 +12,7 @@ import { readFencing } from './topology';
  * cleanly, or the scheduler is about to fence it. Returns the fencer's answer, or undefined if it was not asked. A request
  * that has `failed` for lack of time may still succeed. Never throws.
  */
-export async function fenceIfForgotten(
+export async function fenceIfStateIsLost(
   node: string,
   deadline: Deadline,
   announce: () => void,

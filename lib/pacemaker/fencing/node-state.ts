@@ -22,19 +22,19 @@ export async function isUnmanaged(resource: string, deadline: Deadline): Promise
 }
 
 /** What a cluster with fencing can guarantee about one of its nodes. */
-export type NodeGuarantee =
+export type NodeCondition =
   /** It is not online, and no fencing of it is pending. */
   | 'dead'
   /** It runs no part of the resource that is starting here: either the stop succeeded there, or the node was fenced. */
   | 'clear';
 
 /** Whether the cluster guarantees `that` for the node. Always false without fencing. */
-export async function clusterGuarantees(node: string, that: NodeGuarantee, deadline: Deadline): Promise<boolean> {
+export async function clusterConfirms(node: string, that: NodeCondition, deadline: Deadline): Promise<boolean> {
   const state = await stateIfKnown(deadline);
-  return state !== undefined && stateGuarantees(state, node, that);
+  return state !== undefined && stateConfirms(state, node, that);
 }
 
-export function stateGuarantees({ fencingEnabled, nodes }: ClusterState, node: string, that: NodeGuarantee): boolean {
+export function stateConfirms({ fencingEnabled, nodes }: ClusterState, node: string, that: NodeCondition): boolean {
   return (
     fencingEnabled && nodes.some((one) => one.name === node && !one.unclean && (that === 'clear' || !one.isMember))
   );

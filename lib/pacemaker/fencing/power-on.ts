@@ -48,7 +48,7 @@ export async function powerOn(target: string, log: Log): Promise<void> {
  * Keeps the "on" of an earlier reboot from undoing a new "off". It may finish until the deadline, because a BMC carries out a command that it
  * has already received. Then it is killed, with its agent.
  */
-export async function settlePowerOn(target: string, deadline: Deadline): Promise<void> {
+export async function finishPendingPowerOn(target: string, deadline: Deadline): Promise<void> {
   const running = () => findProcesses((words) => words.trimEnd().endsWith(` internal power-on ${target}`));
   await waitUntil(() => running().length === 0, deadline, 100);
   for (const pid of running()) killProcess(-pid);

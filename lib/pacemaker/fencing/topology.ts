@@ -10,7 +10,7 @@ import {
   permanentAttributes,
   type XmlElement,
 } from '../cib';
-import { actsOnTarget, type Device, fencingProperty, isSameNode, type KnownTraits, readDevices } from './devices';
+import { type Device, fencingProperty, isSameNode, type PropertiesById, readDevices, reallyFences } from './devices';
 
 /** A fencing level: it succeeds when all its devices have succeeded, one after the other. If it fails, Pacemaker tries the next index. */
 export interface Level {
@@ -38,7 +38,7 @@ export const defaultFencing: Fencing = {
   priorityDelayMs: 0,
 };
 
-export function readFencing(cib: Cib, traits: KnownTraits = {}) {
+export function readFencing(cib: Cib, traits: PropertiesById = {}) {
   const nodes = allNodes(cib).map((name) => ({
     name,
     /** Only cluster nodes run fence agents. */
@@ -133,7 +133,7 @@ function behindArbiter(fencing: Fencing, { devices }: Level): string[] {
 
 /** Whether a level can succeed on the arbiter's consent alone. A device that does not exist makes its level fail. */
 export function succeedsWithoutFencing(fencing: Fencing, level: Level): boolean {
-  const isIdle = (device: Device | undefined): boolean => device !== undefined && !actsOnTarget(device);
+  const isIdle = (device: Device | undefined): boolean => device !== undefined && !reallyFences(device);
   return hasArbiter(fencing, level) && behindArbiter(fencing, level).every((id) => isIdle(deviceOf(fencing, id)));
 }
 
@@ -141,12 +141,12 @@ export function succeedsWithoutFencing(fencing: Fencing, level: Level): boolean 
  * Returns why the arbiter on `self` must not consent to fencing a node: Pacemaker could take the consent for a completed fencing. The
  * arbiter is not told which level is running, so one level without a real device is enough.
  */
-export function whyConsentIsUnsafe(fencing: Fencing, node: string, self: string): string | undefined {
+export function whyArbiterMustRefuse(fencing: Fencing, node: string, self: string): string | undefined {
   // When a node fences itself, Pacemaker takes the result of the first device for that of the whole level.
   if (isSameNode(node, self)) return 'a node does not fence itself; another node must do it';
   const levels = levelsFor(fencing, node).filter((level) => hasArbiter(fencing, level));
   if (levels.length === 0) return `${node} has no fencing level in which a device follows the arbiter`;
-  const isReal = (device: Device | undefined): boolean => device?.isEnabled === true && actsOnTarget(device);
+  const isReal = (device: Device | undefined): boolean => device?.isEnabled === true && reallyFences(device);
   const hasDevice = (level: Level): boolean =>
     behindArbiter(fencing, level).some((id) => isReal(deviceOf(fencing, id)));
   const empty =

@@ -1,16 +1,16 @@
 import { ageText, type Finding, mergeFindings, ok, reworded, unknown, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
-import { type Check, check, clusterOrSkip, requireFinished } from '../../inspection/questions';
+import { type Check, check, clusterOrSkip, skipIfUnfinished } from '../../inspection/questions';
 import { clockToleranceSeconds } from '../../inspection/rules/agreement';
 import { comparisons, findingsOf, type HostComparison } from './comparisons';
 import { type Comparison, type ComparisonFacts, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';
 import { pairOf } from './pair';
-import { matcher } from './places';
+import { globMatcher } from './places';
 import { compareTimer } from './refresh';
 import { keyAdvice } from './report';
-import { unguardedFindings } from './state-findings';
+import { passiveJobFindings } from './state-findings';
 
 const reportingId = 'nodes-reporting';
 const reportingTitle = 'this node reports its local files to the other nodes';
@@ -19,7 +19,7 @@ const forTakeover = comparisons.filter(({ weight }) => weight === 'takeover');
 /** Compares what the management node depends on and what does not move with it. */
 export const localStateChecks: readonly Check<ComparisonFacts>[] = [
   check(reportingId, reportingTitle, (facts) => {
-    requireFinished(facts);
+    skipIfUnfinished(facts);
     const comparison = valueOrSkip(facts.comparison);
     const timer = comparison.timerRuns
       ? ok(`${compareTimer} runs`)
@@ -108,6 +108,6 @@ function compareWithEach(
 
 function ownJobFindings(facts: ComparisonFacts): Finding[] {
   const { jobs = [], ignored = [] } = valueIfKnown(facts.comparison)?.own ?? {};
-  const isIgnored = matcher(ignored);
-  return unguardedFindings(jobs.filter(({ file }) => !isIgnored(file)));
+  const isIgnored = globMatcher(ignored);
+  return passiveJobFindings(jobs.filter(({ file }) => !isIgnored(file)));
 }

@@ -7,7 +7,7 @@ import {
   synclistFinding,
   takeoverFileFinding,
 } from './file-findings';
-import { ownCopyFinding } from './own-copy-finding';
+import { passiveWritesFinding } from './own-copy-finding';
 import type { Pair } from './pair';
 import { forwardingFinding, jobFinding, routeFinding, timeFinding } from './state-findings';
 
@@ -39,7 +39,11 @@ export const comparisons: readonly HostComparison[] = [
   takeover('nodes-routes', "all nodes have equivalent routes to xCAT's networks", routeFinding),
   takeover('nodes-time', 'all nodes would serve NTP to compute nodes', timeFinding),
   warning('nodes-jobs', "xCAT's scheduled jobs run on whichever node is active", jobFinding),
-  warning('nodes-own-copy', "nothing has been written to a passive node's local copy of a shared path", ownCopyFinding),
+  warning(
+    'nodes-own-copy',
+    "nothing has been written to a passive node's local copy of a shared path",
+    passiveWritesFinding,
+  ),
   note('nodes-other-files', 'the other local files and the packages have been compared', otherFileFinding),
 ];
 

@@ -3,18 +3,18 @@ import { jsonValue } from '../../host/files/json';
 import { failureCause, run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
 import { isActive } from '../../host/programs/units';
-import { type Answers, NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
+import { NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import { virtualAddressesOf } from '../../inspection/facts/settings';
-import { type Facts, factWrappers, type SiteQuestions } from '../../inspection/questions';
+import { type FactQueries, type Facts, queryBuilders } from '../../inspection/questions';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { nodeAttributes, setAttribute } from '../../pacemaker/node-attributes';
 import { isSetUp } from '../../xcat/records/local-set';
 import { comparisons, findingsOf } from './comparisons';
 import type { Listing } from './listing';
 import { pairOf } from './pair';
-import { compareTimer, currentKey, type Demand, refreshReport } from './refresh';
-import { earlierReporters, readHeads, readListing, type Unreadable } from './report';
+import { compareTimer, currentKey, type Refresh, refreshReport } from './refresh';
+import { nodesWithLegacyReports, type ReadError, readHeaders, readListing } from './report';
 import { readScope, type TableScope } from './scope';
 
 /** A node whose timer runs confirms its report more often than this, in seconds. */
@@ -26,7 +26,7 @@ const readAgainMs = 5000;
 /** The last report of another node. */
 export type Peer =
   | { readonly node: string; readonly at: number; readonly listing: Listing }
-  | { readonly node: string; readonly obstacle: Unreadable | 'damaged' };
+  | { readonly node: string; readonly obstacle: ReadError | 'damaged' };
 
 export interface Comparison {
   /** This node's listing, as of now. Undefined if it has no key. */
@@ -35,10 +35,10 @@ export interface Comparison {
   readonly timerRuns: boolean;
 }
 
-export type ComparisonFacts = Facts & Answers<ReturnType<typeof comparisonQuestions>>;
+export type ComparisonFacts = Facts & Results<ReturnType<typeof comparisonFactQueries>>;
 
-export function comparisonQuestions(site: SiteQuestions, deadline: Deadline) {
-  const { ofSetup, ofXcat } = factWrappers(site);
+export function comparisonFactQueries(site: FactQueries, deadline: Deadline) {
+  const { ofSetup, ofXcat } = queryBuilders(site);
   const tables = ofXcat(async (_, directory) => {
     const settings = await site.settings();
     if (!settings || directory === undefined || (await site.role()) !== 'active') return undefined;
@@ -73,7 +73,7 @@ async function freshComparison(cluster: Cluster | undefined, tables: TableScope 
   const demand = randomUUID().slice(0, 8);
   await setAttribute(nodeAttributes.listingDemand, demand);
   const haveAnswered = async () => {
-    const heads = await readHeads(currentKey(), limit());
+    const heads = await readHeaders(currentKey(), limit());
     return awaited
       .map((node) => heads.get(node))
       .every((head) => typeof head !== 'object' || head.demands.includes(demand));
@@ -107,7 +107,7 @@ export async function readPeers(
   let peers: Peer[] = [];
   const areWhole = async () => {
     peers = [];
-    for (const [node, head] of [...(await readHeads(key, deadline))].filter(([name]) => isOther(name))) {
+    for (const [node, head] of [...(await readHeaders(key, deadline))].filter(([name]) => isOther(name))) {
       if (typeof head === 'string') {
         peers.push({ node, obstacle: head });
         continue;
@@ -118,7 +118,7 @@ export async function readPeers(
     return peers.every((peer) => !('obstacle' in peer) || peer.obstacle !== 'damaged');
   };
   await waitUntil(areWhole, deadline.within(readAgainMs), 1000);
-  const earlier = (await earlierReporters(deadline)).filter(isOther);
+  const earlier = (await nodesWithLegacyReports(deadline)).filter(isOther);
   return [
     ...peers.filter(({ node }) => !earlier.includes(node)),
     ...earlier.map((node): Peer => ({ node, obstacle: 'other-release' })),
@@ -126,7 +126,7 @@ export async function readPeers(
 }
 
 /** Measures in a child process, because a file may be on hung storage. */
-async function ownListing(demand: Demand, deadline: Deadline): Promise<Listing | undefined> {
+async function ownListing(demand: Refresh, deadline: Deadline): Promise<Listing | undefined> {
   const [program = '', ...args] = selfCommand(['compare', '--now']);
   const result = await run(program, args, { input: JSON.stringify(demand), deadline });
   if (result.code !== 0) throw new Error(`the local files could not be read: ${failureCause(result)}`);

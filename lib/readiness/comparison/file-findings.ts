@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { counted, type Finding, mergeFindings, ok, sampleText, unknown, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { contentMiB } from '../../host/files/fingerprint';
+import { hashLimitMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../inspection/fact';
 import { versionFile } from '../../xcat/layout';
 import { groupedBy } from '../../xcat/references/change';
-import { fileChoices, insteadOfCopy, modeChoices } from './file-remedies';
-import { onOtherStorage, type SectionName } from './listing';
-import { type Compared, compareSection, type Difference, ifIntended, isWhole, type Pair } from './pair';
-import { ignoreFile, isLoadedByService, matcher, xcatRoot } from './places';
-import { namedPaths, type Scope } from './scope';
+import { directoryRemedies, fileRemedies, nonCopyRemedy } from './file-remedies';
+import { type SectionName, sharedStorageMarker } from './listing';
+import { type Comparison, compareSection, type Difference, ignoreAdvice, isComplete, type Pair } from './pair';
+import { globMatcher, ignoreFile, isLoadedByService, xcatRoot } from './places';
+import { configuredScopePaths, type Scope } from './scope';
 
 /** A finding that names only some of the differences has a line for each in `details`. */
 export interface DetailedFinding extends Finding {
@@ -22,7 +22,9 @@ export interface DetailedFinding extends Finding {
 const namedLimit = { warning: 8, note: 5 };
 
 /** Where xcatd loads plugins, table definitions and monitoring plugins from. */
-const isPlugin = matcher(['plugin', 'schema', 'monitoring'].map((kind) => `${xcatRoot}/lib/perl/xCAT_${kind}/*.pm`));
+const isPlugin = globMatcher(
+  ['plugin', 'schema', 'monitoring'].map((kind) => `${xcatRoot}/lib/perl/xCAT_${kind}/*.pm`),
+);
 
 /**
  * Whether a difference below /opt/xcat or beside a service's configuration is more than a note: a package owns the file, a table or an
@@ -33,7 +35,7 @@ function matters(pair: Pair, name: string): boolean {
   const isOwned = (path: string) => hosts.some(({ owners }) => owners?.[path] !== undefined);
   const isLoaded = isLoadedByService(name) || (name.startsWith(`${xcatRoot}/lib/perl/`) && name.endsWith('.pm'));
   if (!name.startsWith('/') || isOwned(name) || isLoaded || isListedIn(pair, 'named', name)) return true;
-  if (hosts.some(({ sections }) => sections.services.files[name]?.[0] === onOtherStorage)) return true;
+  if (hosts.some(({ sections }) => sections.services.files[name]?.[0] === sharedStorageMarker)) return true;
   return !isOwned(versionFile) && hosts.every(({ sections: { xcat } }) => xcat.files[name] ?? xcat.directories?.[name]);
 }
 
@@ -75,7 +77,7 @@ export function credentialFinding(pair: Pair): DetailedFinding {
 export function takeoverFileFinding(pair: Pair): DetailedFinding {
   const { own, other, scope, isForTakeover } = pair;
   const isOnlyNamed = (name: string) => !isListedIn(pair, 'services', name) && !isListedIn(pair, 'xcat', name);
-  const named = scope.tables ? [fromTables(pair, 'named', namedPaths, isOnlyNamed)] : [];
+  const named = scope.tables ? [fromTables(pair, 'named', configuredScopePaths, isOnlyNamed)] : [];
   const ofServices = compareSection(pair, 'services', (name) => matters(pair, name));
   const ofXcat = hasOtherXcat(pair)
     ? []
@@ -97,7 +99,7 @@ export function takeoverFileFinding(pair: Pair): DetailedFinding {
 function hasOtherXcat({ own, other, isExempt }: Pair): boolean {
   const sections = [own.sections.xcat, other.sections.xcat];
   const [here, there] = sections.map(({ files }) => files[versionFile]?.[0]);
-  const isKnown = sections.every((section) => versionFile in section.files || isWhole(section));
+  const isKnown = sections.every((section) => versionFile in section.files || isComplete(section));
   return isKnown && here !== there && !isExempt(versionFile);
 }
 
@@ -107,7 +109,7 @@ function fromTables(
   section: SectionName,
   partOf: (scope: Scope) => readonly string[],
   isMeant?: (name: string) => boolean,
-): Compared {
+): Comparison {
   const { own, other, scope } = pair;
   const nothing = { count: 0, bySize: 0, differences: [], directories: [], gaps: [], pending: [] };
   if (!scope.tables) {
@@ -127,7 +129,7 @@ const gapAdvice = remedy`if this lasts, see ${{ command: 'journalctl -u xcatha-c
 
 function filesFinding(
   pair: Pair,
-  parts: readonly Compared[],
+  parts: readonly Comparison[],
   { afterFailover, now, advice }: Effects,
 ): DetailedFinding {
   const { own, other, activeNode, isForTakeover } = pair;
@@ -143,7 +145,7 @@ function filesFinding(
   const directories = parts.flatMap((part) => part.directories);
   if (differences.length + directories.length === 0) {
     const total = (name: 'count' | 'bySize') => parts.reduce((sum, part) => sum + part[name], 0);
-    const large = total('bySize') > 0 ? `, ${total('bySize')} above ${contentMiB} MiB only by size` : '';
+    const large = total('bySize') > 0 ? `, ${total('bySize')} above ${hashLimitMiB} MiB only by size` : '';
     return { ...mergeFindings(ok(`${total('count')} compared with ${other.node}${large}`), ...uncompared), pending };
   }
   const texts = [
@@ -156,15 +158,15 @@ function filesFinding(
   ];
   const named = differences.slice(0, namedLimit.warning);
   const choices = [
-    ...named.filter((one) => insteadOfCopy(pair, one) === undefined).flatMap((one) => fileChoices(pair, one)),
-    ...directories.slice(0, namedLimit.warning - named.length).flatMap((one) => modeChoices(pair, one)),
+    ...named.filter((one) => nonCopyRemedy(pair, one) === undefined).flatMap((one) => fileRemedies(pair, one)),
+    ...directories.slice(0, namedLimit.warning - named.length).flatMap((one) => directoryRemedies(pair, one)),
   ];
   const steps = [
     ...(advice ? [advice] : []),
-    ...new Set(differences.flatMap((one) => insteadOfCopy(pair, one) ?? [])),
+    ...new Set(differences.flatMap((one) => nonCopyRemedy(pair, one) ?? [])),
     // A verdict is logged, and has to fit into a node attribute.
     ...(isForTakeover && choices.length > 0 ? ['xcatha-setup check gives the commands'] : choices),
-    ifIntended,
+    ignoreAdvice,
   ];
   const found = warning({ ...counted(`files differ from ${other.node}`, texts), effect: effects.join('; ') }, steps);
   return { ...mergeFindings(found, ...uncompared), pending };
@@ -184,8 +186,8 @@ function nameText(name: string): string {
 function differenceText(pair: Pair, difference: Difference): string {
   const { here, there } = difference;
   const name = nameText(difference.name);
-  if ([here?.[0], there?.[0]].includes(onOtherStorage))
-    return `${name} leads to shared or network storage only on ${here?.[0] === onOtherStorage ? pair.own.node : pair.other.node}`;
+  if ([here?.[0], there?.[0]].includes(sharedStorageMarker))
+    return `${name} leads to shared or network storage only on ${here?.[0] === sharedStorageMarker ? pair.own.node : pair.other.node}`;
   if (!here || !there) return `${name} is missing on ${here ? pair.other.node : pair.own.node}`;
   const last = here[1] > there[1] ? pair.own.node : pair.other.node;
   return `${name} differs on ${pair.other.node}${here[1] === there[1] ? '' : ` (changed last on ${last})`}`;

@@ -1,9 +1,9 @@
-import { guarded, isNodeTest, onlyOnNode, type Remedy, remedy } from '../../findings/remedy';
+import { guardedCommand, nodeNameCondition, onlyOnNode, type Remedy, remedy } from '../../findings/remedy';
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { shellWord } from '../../host/programs/shell-word';
-import { exportPrefix, type Host, onOtherStorage } from './listing';
+import { exportPrefix, type Host, sharedStorageMarker } from './listing';
 import type { Difference, Pair } from './pair';
-import { isAccountFile, isListedForOneHost } from './places';
+import { isAccountFile, isOnHostOnlyList } from './places';
 
 // A digest and a time do not tell which host is right, so the administrator gets both choices. A command may be pasted much later, or on
 // the other host. It therefore acts only on its node, and only while both hosts are as they were compared.
@@ -17,8 +17,8 @@ interface Side extends Host {
 const unprintable = /[\p{Cc}\p{Cs}]/u;
 
 /** The advice for a difference that no copy removes. */
-export function insteadOfCopy({ own, other }: Pair, { name, here, there }: Difference): string | undefined {
-  if ([here?.[0], there?.[0]].includes(onOtherStorage)) return 'give all nodes the same mounts and links';
+export function nonCopyRemedy({ own, other }: Pair, { name, here, there }: Difference): string | undefined {
+  if ([here?.[0], there?.[0]].includes(sharedStorageMarker)) return 'give all nodes the same mounts and links';
   if (name.startsWith(exportPrefix))
     return 'give all nodes the same line in /etc/exports and the same data, or share the path with --share';
   const paths = [name, here?.[2], there?.[2]].filter((path) => path !== undefined);
@@ -32,7 +32,7 @@ export function insteadOfCopy({ own, other }: Pair, { name, here, there }: Diffe
 }
 
 /** The command that shows the difference, and then one for each host that may be right. */
-export function fileChoices({ own, other }: Pair, { name, here, there }: Difference): Remedy[] {
+export function fileRemedies({ own, other }: Pair, { name, here, there }: Difference): Remedy[] {
   const sides = [
     { ...own, entry: here },
     { ...other, entry: there },
@@ -64,7 +64,7 @@ export function fileChoices({ own, other }: Pair, { name, here, there }: Differe
 /** Release 0.5.0 does not say which of its files name a host. */
 function mayBelongTo({ entry, namingHosts }: Side, name: string): boolean {
   if (!entry) return false;
-  return !namingHosts || namingHosts.includes(name) || isListedForOneHost(name) || isListedForOneHost(entry[2] ?? '');
+  return !namingHosts || namingHosts.includes(name) || isOnHostOnlyList(name) || isOnHostOnlyList(entry[2] ?? '');
 }
 
 /** It replaces only the file that was tested. A new link gets its target too, unless that exists. */
@@ -86,7 +86,7 @@ function fileTest(file: string, entry: Fingerprint | undefined): string {
 }
 
 /** For a directory, the command that gives each host the state of the other. rmdir leaves one that has got files since. */
-export function modeChoices({ own, other }: Pair, { name, here, there }: Difference<number>): Remedy[] {
+export function directoryRemedies({ own, other }: Pair, { name, here, there }: Difference<number>): Remedy[] {
   if (unprintable.test(name)) return [];
   const directory = shellWord(name);
   const choice = (at: Host, mode: number | undefined, model: Host, wanted: number | undefined) => {
@@ -105,5 +105,5 @@ function over({ node }: Host, command: string): string {
 
 function ifUnchanged({ node }: Host, test: string, command: string, ...more: readonly string[]): Remedy {
   const otherwise = `this is for ${node}, and for the state that was compared`;
-  return { ...guarded([isNodeTest(node), test, ...more].join(' && '), command, otherwise), host: node };
+  return { ...guardedCommand([nodeNameCondition(node), test, ...more].join(' && '), command, otherwise), host: node };
 }

@@ -2,8 +2,8 @@ import { dirname, join } from 'node:path';
 import { expandGlob } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import type { Inputs } from './inputs';
-import { belongsToOneHost, isLoadedByService, loadedByServices } from './places';
+import type { TrackedFiles } from './inputs';
+import { isHostSpecific, isLoadedByService, serviceConfigPatterns } from './places';
 
 /** The directives with which Apache, chronyd, rsyslog and sshd read further configuration, certificates and accounts. */
 const directive =
@@ -13,12 +13,12 @@ const directive =
 const chronyFiles: Readonly<Record<string, string>> = { confdir: '*.conf', sourcedir: '*.sources' };
 
 /** The further files that the services' configuration reads, with wildcards. Nothing below `skipped` is accessed. Never throws. */
-export function includedFiles(inputs: Inputs, skipped: readonly string[]): string[] {
+export function includedFiles(inputs: TrackedFiles, skipped: readonly string[]): string[] {
   const found = new Set<string>();
   const seen = new Set<string>();
   /** `root` is where relative names begin, such as /etc/httpd. */
   const read = (path: string, root: string): void => {
-    const stats = belongsToOneHost(path) || !inputs.watch(path) ? undefined : inputs.stats(path);
+    const stats = isHostSpecific(path) || !inputs.watch(path) ? undefined : inputs.stats(path);
     if (!stats || seen.has(`${stats.dev} ${stats.ino}`)) return;
     seen.add(`${stats.dev} ${stats.ino}`);
     if (stats.isDirectory()) for (const name of inputs.names(path)) read(join(path, name), root);
@@ -26,7 +26,7 @@ export function includedFiles(inputs: Inputs, skipped: readonly string[]): strin
       const [, quoted, name = quoted] = directive.exec(line) ?? [];
       const pattern =
         name && join(name.startsWith('/') ? '/' : root, name, chronyFiles[/\w+/.exec(line)?.[0] ?? ''] ?? '');
-      if (!pattern || isLoadedByService(pattern) || belongsToOneHost(pattern) || isBelow(pattern, ['/run', '/var/run']))
+      if (!pattern || isLoadedByService(pattern) || isHostSpecific(pattern) || isBelow(pattern, ['/run', '/var/run']))
         continue;
       found.add(pattern);
       readAll(pattern, root);
@@ -36,6 +36,6 @@ export function includedFiles(inputs: Inputs, skipped: readonly string[]): strin
     if (/[*?[]/.test(pattern)) inputs.watch(dirname(pattern.replace(/[*?[].*/, 'x')));
     for (const path of expandGlob(pattern, skipped)) read(path, root);
   };
-  for (const pattern of loadedByServices) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
+  for (const pattern of serviceConfigPatterns) readAll(pattern, /^\/etc(\/[^/]+(?=\/))?/.exec(pattern)?.[0] ?? '/');
   return [...found].sort();
 }

@@ -1,19 +1,19 @@
 import { readdirSync, type Stats, statSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { stampOf } from '../../host/files/fingerprint';
-import { isSkipped } from '../../host/files/path-lookup';
+import { changeStamp } from '../../host/files/fingerprint';
+import { leadsIntoAny } from '../../host/files/path-lookup';
 import { decodeText, readSmallFile } from '../../host/files/text-file';
 import { attempt } from '../../ocf/failure';
 
 /** A result, with the stamps of the files that it was made from. */
-export interface Derived<T> {
+export interface CachedResult<T> {
   readonly key: string;
   readonly stamps: Readonly<Record<string, string>>;
   readonly value: T;
 }
 
 /** Reads files, and notes which, so that the work need not be repeated until one of them changes. */
-export class Inputs {
+export class TrackedFiles {
   readonly stamps: Record<string, string> = {};
 
   /** Nothing below `skipped` is accessed, even through a link. */
@@ -21,13 +21,13 @@ export class Inputs {
 
   /** Undefined if the path is missing or skipped. */
   stats(path: string): Stats | undefined {
-    return isSkipped(path, this.skipped) ? undefined : attempt(() => statSync(path));
+    return leadsIntoAny(path, this.skipped) ? undefined : attempt(() => statSync(path));
   }
 
   /** Returns whether the path can be read. */
   watch(path: string): boolean {
     const stats = this.stats(path);
-    this.stamps[path] = stats ? stampOf(stats) : '';
+    this.stamps[path] = stats ? changeStamp(stats) : '';
     return stats !== undefined;
   }
 
@@ -42,15 +42,15 @@ export class Inputs {
 }
 
 /** Returns `former` if it has this key and its files are unchanged. @throws as `work`. */
-export async function derive<T>(
-  former: Derived<T> | undefined,
+export async function cachedByFiles<T>(
+  former: CachedResult<T> | undefined,
   skipped: readonly string[],
-  work: (inputs: Inputs) => T | Promise<T>,
+  work: (inputs: TrackedFiles) => T | Promise<T>,
   key = '',
-): Promise<Derived<T>> {
-  const current = new Inputs(skipped);
+): Promise<CachedResult<T>> {
+  const current = new TrackedFiles(skipped);
   for (const path of Object.keys(former?.stamps ?? {})) current.watch(path);
   if (former?.key === key && isDeepStrictEqual(current.stamps, former.stamps)) return former;
-  const inputs = new Inputs(skipped);
+  const inputs = new TrackedFiles(skipped);
   return { key, stamps: inputs.stamps, value: await work(inputs) };
 }

@@ -1,12 +1,12 @@
 import { basename, join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import type { Inputs } from './inputs';
+import type { TrackedFiles } from './inputs';
 import { xcatRoot } from './places';
-import { activeTest, codeOf, type Edit, readSchedules, type Scheduled } from './schedules';
+import { type Edit, isActiveFlag, readSchedules, type ScheduleEntry, withoutComments } from './schedules';
 
 /** What a scheduled job does, as a host reports it. */
-export interface Job extends Pick<Scheduled, 'file' | 'place' | 'line'> {
+export interface Job extends Pick<ScheduleEntry, 'file' | 'place' | 'line'> {
   /** The same for the same job on another host, wherever and whenever it runs there. */
   readonly id: string;
   /** A digest of its commands, with those of the site's scripts that it calls. */
@@ -20,7 +20,7 @@ export interface Job extends Pick<Scheduled, 'file' | 'place' | 'line'> {
 }
 
 export interface JobSearch {
-  readonly inputs: Inputs;
+  readonly inputs: TrackedFiles;
   readonly shared: readonly string[];
   readonly digestOf: (name: string, content: string) => string;
 }
@@ -48,7 +48,7 @@ export function findJobs({ inputs, shared, digestOf }: JobSearch): Job[] {
   return readSchedules(inputs).map((job): Job => {
     const { file, place, name, line, commands } = job;
     const codes = commands.map((command) => withScripts(command, job, inputs));
-    const tests = codes.map((code) => wordsOf(code).includes(activeTest));
+    const tests = codes.map((code) => wordsOf(code).includes(isActiveFlag));
     const end = commands.findIndex((command, at) => tests[at] && endsList.test(command));
     const does = effectOf(codes.filter((_, at) => !tests[at] && (end < 0 || at < end)).join('\n'));
     const hasTest = tests.includes(true);
@@ -65,7 +65,7 @@ function wordsOf(text: string): string[] {
 }
 
 /** Adds the code of the site's scripts that a command calls. */
-function withScripts(command: string, job: Scheduled, inputs: Inputs): string {
+function withScripts(command: string, job: ScheduleEntry, inputs: TrackedFiles): string {
   const pathOf = pathFinder(job, inputs);
   const texts = [command];
   const seen = new Set<string>();
@@ -82,7 +82,7 @@ function withScripts(command: string, job: Scheduled, inputs: Inputs): string {
       const isScript =
         (stats.mode & 0o111) !== 0 || /\.(sh|pl|py)$/.test(path) || interpreter.test(words[at - 1] ?? '');
       const script = isScript ? inputs.text(path) : undefined;
-      if (script !== undefined && !script.includes('\0')) texts.push(codeOf(script));
+      if (script !== undefined && !script.includes('\0')) texts.push(withoutComments(script));
     }
   }
   return texts.join('\n');
@@ -90,8 +90,8 @@ function withScripts(command: string, job: Scheduled, inputs: Inputs): string {
 
 /** Returns a function that gives the file which a word of the job may name. */
 function pathFinder(
-  { user, commands, searchPath = [] }: Scheduled,
-  inputs: Inputs,
+  { user, commands, searchPath = [] }: ScheduleEntry,
+  inputs: TrackedFiles,
 ): (word: string) => string | undefined {
   const account = textLines(inputs.text('/etc/passwd') ?? '').find((line) => line.startsWith(`${user}:`));
   const home = account?.split(':')[5] ?? (user === 'root' ? '/root' : `/home/${user}`);

@@ -15,13 +15,13 @@ export type SectionName = 'synclists' | 'credentials' | 'named' | 'xcat' | 'serv
 export type Sections = Readonly<Record<SectionName, Fingerprints> & { local?: Fingerprints }>;
 
 /** Stands for the digest of a path that leads to shared or network storage, which is not read. */
-export const onOtherStorage = 'other storage';
+export const sharedStorageMarker = 'other storage';
 
 /** Begins the name of an entry that stands for the lines of /etc/exports with one path. */
 export const exportPrefix = 'the NFS export of ';
 
 /** What has been written to a passive node's own copy of the shared paths. */
-export interface OwnCopy {
+export interface PassiveWrites {
   /** The first few files. */
   readonly files: readonly string[];
   readonly count: number;
@@ -55,7 +55,7 @@ export interface Listing {
   readonly servesTime?: Readonly<Record<string, boolean>> | undefined;
   readonly jobs: readonly Job[];
   /** Undefined on the active node. */
-  readonly ownCopy?: OwnCopy | undefined;
+  readonly ownCopy?: PassiveWrites | undefined;
 }
 
 export interface Host extends Listing {
@@ -63,6 +63,6 @@ export interface Host extends Listing {
 }
 
 /** Whether files are left for the host's next measurement to read. */
-export function isBehind({ sections }: Listing): boolean {
+export function hasUnreadFiles({ sections }: Listing): boolean {
   return Object.values(sections).some((section) => section.isBehind);
 }

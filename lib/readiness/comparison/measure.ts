@@ -1,19 +1,19 @@
 import { uptimeSeconds } from '../../host/clock';
 import { exportFiles, exportsDirectory, type NfsExport, parseExports } from '../../host/exports';
 import { Fingerprinter, type Fingerprints, type KnownDigests } from '../../host/files/fingerprint';
-import { isSkipped } from '../../host/files/path-lookup';
+import { leadsIntoAny } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { staticHostname } from '../../host/names/static-hostname';
 import { canonicalIp } from '../../host/network/ip-address';
 import { ownAddresses } from '../../host/network/own-addresses';
-import { addressOf, readRoutes } from '../../host/network/routes';
+import { readRoutes, withoutPrefix } from '../../host/network/routes';
 import { installedPackages, packageDatabases } from '../../host/packages';
 import { processStartTime, procText } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
-import { followingPaths } from '../../inspection/facts/unshared-paths';
+import { pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
@@ -23,21 +23,21 @@ import { virtualAddressesHere } from '../../vip/state';
 import { homeDirectories } from '../../xcat/files/users';
 import { versionFile, versionIn } from '../../xcat/layout';
 import { includedFiles } from './includes';
-import { type Derived, derive, Inputs } from './inputs';
+import { type CachedResult, cachedByFiles, TrackedFiles } from './inputs';
 import { findJobs, type Job } from './jobs';
-import { exportPrefix, type Listing, onOtherStorage } from './listing';
+import { exportPrefix, type Listing, sharedStorageMarker } from './listing';
 import {
-  belongsToOneHost,
+  globMatcher,
   ignoredPatterns,
   ignoreFile,
+  isHostSpecific,
   localPaths,
-  matcher,
   rootCrontabs,
   serviceConfiguration,
-  withoutLayout,
+  stripCommentsAndSpace,
   xcatRoot,
 } from './places';
-import { namedPaths, type Scope } from './scope';
+import { configuredScopePaths, type Scope } from './scope';
 
 const fileLimit = 60_000;
 export const routeLimit = 5000;
@@ -48,14 +48,14 @@ const genesisRoot = `${xcatRoot}/share/xcat/netboot/genesis`;
 const synchronisingSeconds = 600;
 
 /** What one measurement keeps for the next, so that it reads only the files that have changed. */
-export interface Memory {
+export interface ScanCache {
   readonly digests?: KnownDigests;
   /** The expression that was searched for when those were made. */
   readonly words?: string;
-  readonly settings?: Derived<Settings>;
-  readonly included?: Derived<string[]>;
-  readonly jobs?: Derived<Job[]>;
-  readonly packages?: Derived<Packages>;
+  readonly settings?: CachedResult<Settings>;
+  readonly included?: CachedResult<string[]>;
+  readonly jobs?: CachedResult<Job[]>;
+  readonly packages?: CachedResult<Packages>;
 }
 
 interface Packages extends Fingerprints, Pick<Listing, 'owners'> {}
@@ -66,36 +66,41 @@ interface Settings extends Pick<Listing, 'ignored' | 'xcatVersion'> {
   readonly exports: readonly NfsExport[];
 }
 
-export type Given = Pick<Listing, 'isActive' | 'scope' | 'ignoredByOthers'>;
+export type ScanRequest = Pick<Listing, 'isActive' | 'scope' | 'ignoredByOthers'>;
 
 /** Lists this host, and changes nothing. The new `memory` is undefined if it is as it was. @throws Failure as runOk; system errors. */
-export async function measure(given: Given, key: Buffer, kept: Memory, deadline: Deadline) {
+export async function scanHost(given: ScanRequest, key: Buffer, kept: ScanCache, deadline: Deadline) {
   const unsafe = mayHang(given.scope);
   const hosts = hostWords();
   // What an earlier release has kept lacks the words in the files, and more.
   const former = kept.words === hosts.words.source ? kept : {};
-  const settings = await derive(former.settings, unsafe, readSettings);
+  const settings = await cachedByFiles(former.settings, unsafe, readSettings);
   const { ignored, xcatVersion, fromMakentp } = settings.value;
   const patterns = sortedUnique([...ignored, ...(given.ignoredByOthers ?? [])]);
   // A time configuration follows only if makentp wrote it.
-  const carried = followingPaths().filter((path) => !Object.values(timeConfigFiles).includes(path));
+  const carried = pathsThatFailOver().filter((path) => !Object.values(timeConfigFiles).includes(path));
   const own = sortedUnique([...given.scope.shared, ...carried]);
-  const included = await derive(former.included, unsafe, (inputs) => includedFiles(inputs, unsafe));
+  const included = await cachedByFiles(former.included, unsafe, (inputs) => includedFiles(inputs, unsafe));
   const scope = given.isActive
     ? { ...given.scope, following: [...own, ...fromMakentp], included: included.value }
     : given.scope;
   const skipped = [...new Set([...scope.following, ...(scope.mounted ?? []), ...own, ...unsafe])];
-  const compared = [xcatRoot, '/etc', ...(scope.tables?.sources ?? []), ...namedPaths(scope)];
-  const listOwners = (inputs: Inputs) => listPackages(inputs, matcher(compared), deadline);
-  const packages = await derive(former.packages, [], listOwners, compared.join()).catch(messageOf);
+  const compared = [xcatRoot, '/etc', ...(scope.tables?.sources ?? []), ...configuredScopePaths(scope)];
+  const listOwners = (inputs: TrackedFiles) => listPackages(inputs, globMatcher(compared), deadline);
+  const packages = await cachedByFiles(former.packages, [], listOwners, compared.join()).catch(messageOf);
   const { owners, ...versions }: Packages =
     typeof packages === 'string' ? { files: {}, gap: packages } : packages.value;
   const reading = deadline.reserving(5000).within(readingMs);
   const limits = { files: fileLimit, reading, skipped, words: hosts.words };
   const printer = new Fingerprinter(key, former.digests ?? {}, limits);
   const search = { shared: scope.shared, digestOf: (name: string, text: string) => printer.digestOf(name, text) };
-  const jobs = await derive(former.jobs, unsafe, (inputs) => findJobs({ ...search, inputs }), scope.shared.join());
-  const isMatch = matcher(patterns);
+  const jobs = await cachedByFiles(
+    former.jobs,
+    unsafe,
+    (inputs) => findJobs({ ...search, inputs }),
+    scope.shared.join(),
+  );
+  const isMatch = globMatcher(patterns);
   const leftOut = new Set<string>();
   const isIgnored = (path: string) => isMatch(path) && Boolean(leftOut.add(path));
   const files = await listFiles(printer, scope, skipped, isIgnored, deadline);
@@ -111,7 +116,7 @@ export async function measure(given: Given, key: Buffer, kept: Memory, deadline:
   };
   const derived = { settings, included, jobs, ...(typeof packages !== 'string' && { packages }) };
   const isSame =
-    !printer.hasRead && Object.entries(derived).every(([name, one]) => one === former[name as keyof Memory]);
+    !printer.hasRead && Object.entries(derived).every(([name, one]) => one === former[name as keyof ScanCache]);
   return {
     listing: { ...listing, unmatched: printer.exceededAt ? [] : unmatched(patterns, leftOut, listing) },
     memory: isSame ? undefined : { digests: printer.digests, words: hosts.words.source, ...derived },
@@ -126,7 +131,7 @@ function unmatched(patterns: readonly string[], leftOut: Iterable<string>, listi
   const lists = [forwarding, ...Object.values(sections).map(({ files }) => files)];
   const others = patterns.length > 0 ? lists.flatMap(Object.keys).filter((name) => !name.startsWith('/')) : [];
   const names = [...leftOut, ...others, ...jobs.map(({ file }) => file), ...addresses];
-  return patterns.filter((pattern) => !isBelow(pattern, scope.shared) && !names.some(matcher([pattern])));
+  return patterns.filter((pattern) => !isBelow(pattern, scope.shared) && !names.some(globMatcher([pattern])));
 }
 
 /** The shared storage and all network storage. Their files belong to neither host, and reading them may block. */
@@ -136,13 +141,13 @@ function mayHang({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): st
 }
 
 /** The jobs of a host that is not compared with another one. Never throws. */
-export function ownJobs({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): Job[] {
-  const inputs = new Inputs(mayHang({ directory, shared }));
-  const isIgnored = matcher(readSettings(inputs).ignored);
+export function localJobs({ directory, shared }: Pick<Scope, 'directory' | 'shared'>): Job[] {
+  const inputs = new TrackedFiles(mayHang({ directory, shared }));
+  const isIgnored = globMatcher(readSettings(inputs).ignored);
   return findJobs({ inputs, shared, digestOf: () => '' }).filter(({ file }) => !isIgnored(file));
 }
 
-function readSettings(inputs: Inputs): Settings {
+function readSettings(inputs: TrackedFiles): Settings {
   const timeFiles = Object.values(timeConfigFiles);
   inputs.watch(exportsDirectory);
   const exportTexts = (attempt(exportFiles) ?? []).map((file) => inputs.text(file));
@@ -163,16 +168,16 @@ async function listFiles(
   deadline: Deadline,
 ) {
   const { tables } = scope;
-  const isBelowSkipped = matcher(skipped);
+  const isBelowSkipped = globMatcher(skipped);
   const isLeftOut = (path: string) => isIgnored(path) || isBelowSkipped(path);
-  const isOwn = (path: string) => isLeftOut(path) || belongsToOneHost(path);
-  const isOfService = matcher(serviceConfiguration);
+  const isOwn = (path: string) => isLeftOut(path) || isHostSpecific(path);
+  const isOfService = globMatcher(serviceConfiguration);
   const homes = await homeDirectories(tables?.users ?? [], deadline);
   // Such a path is not read, but the other host must have the same mount or link.
   const elsewhere = (paths: readonly string[], nameOf = (path: string) => path): Fingerprints => {
     const moving = [...scope.following, ...(scope.mounted ?? [])];
-    const found = paths.filter((path) => !isBelow(path, moving) && isSkipped(path, skipped));
-    return untimed(found.map((path) => [nameOf(path), onOtherStorage]));
+    const found = paths.filter((path) => !isBelow(path, moving) && leadsIntoAny(path, skipped));
+    return untimed(found.map((path) => [nameOf(path), sharedStorageMarker]));
   };
   const credentialsOf = ([user, home]: readonly [string, string]) => {
     const name = `~${user}/.xcat`;
@@ -183,20 +188,20 @@ async function listFiles(
   const keepsLink = () => true;
   return {
     services: joined(
-      printer.list({ patterns: serviceConfiguration, isLeftOut: isOwn, essence: withoutLayout }),
+      printer.list({ patterns: serviceConfiguration, isLeftOut: isOwn, essence: stripCommentsAndSpace }),
       elsewhere(serviceConfiguration),
     ),
     credentials: joined({ files: {} }, ...[...homes].flatMap(credentialsOf)),
     xcat: printer.list({ patterns: [xcatRoot], isLeftOut: isOwn, keepsLink: (path) => isBelow(path, [genesisRoot]) }),
     synclists: joined(printer.list({ patterns: sources, isLeftOut }), elsewhere(sources)),
     named: joined(
-      printer.list({ patterns: namedPaths({ ...scope, included: [] }), isLeftOut }),
-      printer.list({ patterns: scope.included ?? [], isLeftOut: isOwn, essence: withoutLayout }),
+      printer.list({ patterns: configuredScopePaths({ ...scope, included: [] }), isLeftOut }),
+      printer.list({ patterns: scope.included ?? [], isLeftOut: isOwn, essence: stripCommentsAndSpace }),
     ),
     other: joined(
       printer.list({ patterns: ['/etc'], isLeftOut: (path) => isOwn(path) || isOfService(path), keepsLink }),
       // Debian's crontab writes the time of the edit into a comment.
-      printer.list({ patterns: rootCrontabs, isLeftOut, essence: withoutLayout }),
+      printer.list({ patterns: rootCrontabs, isLeftOut, essence: stripCommentsAndSpace }),
     ),
     local: joined(
       printer.list({ patterns: localPaths, isLeftOut: isOwn, keepsLink }),
@@ -229,7 +234,7 @@ function asOneEntry(name: string, { files, gap, isBehind }: Fingerprints): Finge
 
 /** These follow the management node only if compute nodes accept them, so they need other names than the exempt paths. */
 function furtherRootKeys(printer: Fingerprinter, skipped: readonly string[]): Fingerprints {
-  const inputs = new Inputs(skipped.filter((path) => !path.startsWith('/root/.ssh/')));
+  const inputs = new TrackedFiles(skipped.filter((path) => !path.startsWith('/root/.ssh/')));
   const keys = ['id_ecdsa', 'id_ed25519'].flatMap((name): [string, string][] => {
     const key = inputs.text(`/root/.ssh/${name}`);
     return key === undefined ? [] : [[`~root/.ssh/${name}`, printer.digestOf(name, key)]];
@@ -246,7 +251,7 @@ function ownExports(printer: Fingerprinter, all: readonly NfsExport[], following
 
 /** A package's version stands for its digest. */
 async function listPackages(
-  inputs: Inputs,
+  inputs: TrackedFiles,
   isCompared: (path: string) => boolean,
   deadline: Deadline,
 ): Promise<Packages> {
@@ -266,7 +271,7 @@ async function servesTime(networks: readonly string[], deadline: Deadline): Prom
   const [unit = ''] = ntp.units();
   const [pid] = unit.startsWith('chrony') ? unitProcesses(unit) : [];
   if (pid === undefined) return undefined;
-  const questions = ['tracking', ...networks.map((network) => `accheck ${addressOf(network)}`)];
+  const questions = ['tracking', ...networks.map((network) => `accheck ${withoutPrefix(network)}`)];
   const { stdout } = await run('chronyc', ['-n', '-m', ...questions], { deadline, timeoutMs: 5000 });
   const leap = /^Leap status\s*: (.*)$/m.exec(stdout)?.[1];
   const answers = stdout.match(/Access (allowed|denied)/g) ?? [];

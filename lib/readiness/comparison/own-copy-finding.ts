@@ -1,12 +1,12 @@
 import { type Finding, listText, mergeFindings, ok, warning } from '../../findings/finding';
-import { type Command, guarded, isActiveTest, isNodeTest, remedy } from '../../findings/remedy';
+import { type Command, guardedCommand, isActiveCondition, nodeNameCondition, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
-import type { OwnCopy } from './listing';
-import { writtenList } from './own-copy';
+import type { PassiveWrites } from './listing';
+import { writtenFiles } from './own-copy';
 import type { Pair } from './pair';
 
-export function ownCopyFinding({ own, other, activeNode }: Pair): Finding {
+export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding {
   const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
     if (!ownCopy || node === activeNode) return [];
     const { files, count, isSearched, gap } = ownCopy;
@@ -26,14 +26,14 @@ export function ownCopyFinding({ own, other, activeNode }: Pair): Finding {
  * After a move, the same paths lead to the shared files, which must not be removed. So both ends test their role, and the private mount
  * namespace keeps rsync on the own copy if this node takes over meanwhile. A shared file that is replaced stays, under a dated name.
  */
-function transferCommand(from: string, to: string, { files, count }: OwnCopy): Command {
+function transferCommand(from: string, to: string, { files, count }: PassiveWrites): Command {
   const areNamed = count === files.length && !/\p{Cc}/u.test(files.join());
-  const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${writtenList} /`;
+  const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${writtenFiles} /`;
   const options =
     '-acR --no-implied-dirs --ignore-missing-args --update --backup --suffix=.$(date +%s)~ --remove-source-files';
-  return guarded(
-    `${isNodeTest(from)} && ! ${isActiveTest}`,
-    `unshare --mount rsync ${options} --rsync-path='${isActiveTest} && rsync' ${sources} ${to}:/`,
+  return guardedCommand(
+    `${nodeNameCondition(from)} && ! ${isActiveCondition}`,
+    `unshare --mount rsync ${options} --rsync-path='${isActiveCondition} && rsync' ${sources} ${to}:/`,
     `this is for ${from} while it is passive`,
   );
 }

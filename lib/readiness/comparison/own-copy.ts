@@ -5,22 +5,22 @@ import { jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { packageDatabases } from '../../host/packages';
-import { visibleTree } from '../../host/storage/local-tree';
+import { fileTreeAt } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';
 import { xcatPackageFiles } from '../../inspection/facts/packaged-files';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, errnoOf } from '../../ocf/failure';
-import { attachedSet } from '../../xcat/attached';
-import { recallState, saveState, stateDirectory } from '../cache';
-import { type Derived, derive } from './inputs';
-import type { OwnCopy } from './listing';
-import { matcher } from './places';
+import { usedDataSet } from '../../xcat/attached';
+import { loadCached, saveState, stateDirectory } from '../cache';
+import { type CachedResult, cachedByFiles } from './inputs';
+import type { PassiveWrites } from './listing';
+import { globMatcher } from './places';
 
 // On a passive node, /install and the other shared paths are its own directories, which the shared data covers at a takeover. They may hold
 // millions of files, so each run searches for a moment, and the next one continues.
 
 /** The files that were found, for rsync. */
-export const writtenList = join(stateDirectory, 'written');
+export const writtenFiles = join(stateDirectory, 'written');
 /** Exists while there are findings, so that a later set-up and a reboot do not hide them. */
 const sinceFile = '/var/lib/xcatha/own-copy-since.json';
 const foundLimit = 20_000;
@@ -29,7 +29,7 @@ const namedLimit = 5;
 const topMs = 15;
 
 /** What xCAT's packages generate when they are installed. It has this host's keys and addresses, and must not replace the shared files. */
-const isGenerated = matcher([
+const isGenerated = globMatcher([
   ...['_ssh', '_xcat', 'hostkeys', 'ca', 'xHRM'].map((name) => `/install/postscripts/${name}`),
   ...['xcat/genesis.*', 'xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.0', 'etc', 'boot/grub2'].map(
     (name) => `/tftpboot/${name}`,
@@ -44,7 +44,7 @@ interface Progress {
   readonly gap?: string | undefined;
 }
 
-export interface OwnCopySearch {
+export interface PassiveWritesSearch {
   /** The shared paths, each with the time after which a write counts, in ms since 1970. */
   readonly since: Readonly<Record<string, number>>;
   readonly isIgnored: (path: string) => boolean;
@@ -53,13 +53,16 @@ export interface OwnCopySearch {
 }
 
 /** Continues the search. Undefined while the shared data is attached. @throws Failure as runOk. */
-export async function searchOwnCopy(given: OwnCopySearch, deadline: Deadline): Promise<OwnCopy | undefined> {
-  if (attachedSet()) return undefined;
-  const kept = (jsonValue(readLocalFile(sinceFile)) ?? {}) as OwnCopySearch['since'];
+export async function findPassiveWrites(
+  given: PassiveWritesSearch,
+  deadline: Deadline,
+): Promise<PassiveWrites | undefined> {
+  if (usedDataSet()) return undefined;
+  const kept = (jsonValue(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
   const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
   const search = { ...given, since };
   const tops = Object.keys(search.since);
-  const former = recallState<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };
+  const former = loadCached<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };
   const isCurrent = (path: string) => isBelow(path, tops) && !search.isIgnored(path);
   const isNewPass = former.queue.length === 0;
   const queue = (isNewPass ? tops : former.queue).filter(isCurrent);
@@ -71,7 +74,7 @@ export async function searchOwnCopy(given: OwnCopySearch, deadline: Deadline): P
   const found = new Set(former.found.filter((path) => isCurrent(path) && attempt(() => lstatSync(path))));
   const packaged = new Set(written.length + found.size > 0 ? await packagedPaths(deadline) : []);
   // A takeover has begun, and the search may have seen the shared data.
-  if (attachedSet()) return undefined;
+  if (usedDataSet()) return undefined;
   for (const path of written) found.add(path);
   for (const path of packaged) found.delete(path);
   const progress: Progress = {
@@ -84,23 +87,23 @@ export async function searchOwnCopy(given: OwnCopySearch, deadline: Deadline): P
         : (gap ?? (isNewPass ? undefined : former.gap)),
   };
   await saveState('own-copy', progress);
-  if (progress.found.join() !== former.found.join()) await replaceFile(writtenList, progress.found.join('\0'), 0o600);
+  if (progress.found.join() !== former.found.join()) await replaceFile(writtenFiles, progress.found.join('\0'), 0o600);
   const { found: files, isSearched } = progress;
   const isKept = Object.keys(kept).length > 0;
   if (files.length > 0 && !isKept) await replaceFile(sinceFile, JSON.stringify(since), 0o600);
-  if (files.length === 0 && isKept && isSearched && tops.length > 0) forgetOwnCopy();
+  if (files.length === 0 && isKept && isSearched && tops.length > 0) resetPassiveWrites();
   return { files: files.slice(0, namedLimit), count: files.length, isSearched, gap: progress.gap };
 }
 
 /** Throws system errors. */
-export function forgetOwnCopy(): void {
+export function resetPassiveWrites(): void {
   rmSync(sinceFile, { force: true });
 }
 
 /** The files of xCAT's packages, which have their own check. */
 async function packagedPaths(deadline: Deadline): Promise<string[]> {
-  const former = recallState<Derived<string[]>>('packaged');
-  const current = await derive(former, [], async (inputs) => {
+  const former = loadCached<CachedResult<string[]>>('packaged');
+  const current = await cachedByFiles(former, [], async (inputs) => {
     for (const path of packageDatabases) inputs.watch(path);
     return (await xcatPackageFiles(deadline)).map(({ path }) => path);
   });
@@ -109,11 +112,11 @@ async function packagedPaths(deadline: Deadline): Promise<string[]> {
 }
 
 /** Takes directories from the queue and adds those in them, until the time is over. `shift` searches breadth first. */
-function searchSome(queue: string[], { since, isIgnored, slice }: OwnCopySearch, take: 'pop' | 'shift') {
+function searchSome(queue: string[], { since, isIgnored, slice }: PassiveWritesSearch, take: 'pop' | 'shift') {
   const mounts = readMounts();
   const tops = Object.keys(since);
   const foreign = new Set(
-    tops.flatMap((top) => visibleTree(top, mounts).mounts.flatMap((one) => (one.isOwnDisk ? [] : top + one.name))),
+    tops.flatMap((top) => fileTreeAt(top, mounts).mounts.flatMap((one) => (one.isOwnDisk ? [] : top + one.name))),
   );
   const written: string[] = [];
   let gap: string | undefined;

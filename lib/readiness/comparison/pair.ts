@@ -1,7 +1,7 @@
 import type { Fingerprint, Fingerprints } from '../../host/files/fingerprint';
 import { parentsOf } from '../../host/files/paths';
 import type { Host, Sections } from './listing';
-import { ignoreFile, isAccountFile, isListedForOneHost, matcher } from './places';
+import { globMatcher, ignoreFile, isAccountFile, isOnHostOnlyList } from './places';
 import type { Scope } from './scope';
 
 /** Two hosts that are compared. */
@@ -17,12 +17,12 @@ export interface Pair {
   readonly isForTakeover: boolean;
 }
 
-export const ifIntended = `if the difference is intended, list it in ${ignoreFile}`;
+export const ignoreAdvice = `if the difference is intended, list it in ${ignoreFile}`;
 
 export function pairOf(own: Host, other: Host, activeNode: string | undefined, isForTakeover = false): Pair {
   const { scope } = [own, other].find(({ isActive }) => isActive) ?? own;
   const ignored = [own, other].flatMap((host) => [...host.ignored, ...(host.ignoredByOthers ?? [])]);
-  const isExempt = matcher([...scope.following, ...ignored]);
+  const isExempt = globMatcher([...scope.following, ...ignored]);
   return { own, other, activeNode, scope, isExempt, isForTakeover };
 }
 
@@ -33,7 +33,7 @@ export interface Difference<T = Fingerprint> {
   readonly there: T | undefined;
 }
 
-export interface Compared {
+export interface Comparison {
   readonly count: number;
   /** How many of these count only by their size. */
   readonly bySize: number;
@@ -50,7 +50,7 @@ export function compareSection(
   { own, other, isExempt }: Pair,
   section: keyof Sections,
   isMeant: (name: string) => boolean = () => true,
-): Compared {
+): Comparison {
   const unlisted: Fingerprints = { files: {}, gap: 'an earlier release of xcatha lists fewer files' };
   const [mine, theirs] = [own.sections[section] ?? unlisted, other.sections[section] ?? unlisted];
   const onlyThere = Object.keys(theirs.files).filter((name) => !entryOf(mine, name));
@@ -60,13 +60,13 @@ export function compareSection(
     .sort()
     .map((name) => ({ name, here: entryOf(mine, name), there: entryOf(theirs, name) }))
     .filter(
-      ({ here, there }) => (here || isWhole(mine)) && (there || isWhole(theirs)) && !isLinkToOwnFile(here, there),
+      ({ here, there }) => (here || isComplete(mine)) && (there || isComplete(theirs)) && !isLinkToOwnFile(here, there),
     );
   const [ownModes = {}, otherModes = {}] = [mine.directories, theirs.directories];
   const withDifferences = new Set(differences.flatMap(({ name }) => [name, ...parentsOf(name)]));
   // Only a synclist distributes an empty directory.
   const isLackReported = (name: string) =>
-    section === 'synclists' && isWhole(mine) && isWhole(theirs) && !withDifferences.has(name);
+    section === 'synclists' && isComplete(mine) && isComplete(theirs) && !withDifferences.has(name);
   const directories = Object.keys({ ...ownModes, ...otherModes })
     .map((name) => ({ name, here: ownModes[name], there: otherModes[name] }))
     .filter(({ name, here, there }) => here !== there && isMeant(name) && !isExempt(name))
@@ -83,13 +83,13 @@ export function compareSection(
 /** Whether both hosts have the same link, to a file such as /etc/machine-id that is meant to differ. */
 function isLinkToOwnFile(here: Fingerprint | undefined, there: Fingerprint | undefined): boolean {
   const target = here?.[2];
-  return target !== undefined && target === there?.[2] && isListedForOneHost(target) && !isAccountFile(target);
+  return target !== undefined && target === there?.[2] && isOnHostOnlyList(target) && !isAccountFile(target);
 }
 
 function entryOf({ files }: Fingerprints, name: string): Fingerprint | undefined {
   return Object.hasOwn(files, name) ? files[name] : undefined;
 }
 
-export function isWhole({ gap, isBehind }: Fingerprints): boolean {
+export function isComplete({ gap, isBehind }: Fingerprints): boolean {
   return gap === undefined && !isBehind;
 }

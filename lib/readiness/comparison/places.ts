@@ -30,7 +30,7 @@ export const serviceConfiguration = inEtc(
 );
 
 /** What they load of it. They load any other file only if one of these includes it. */
-export const loadedByServices =
+export const serviceConfigPatterns =
   inEtc(`${serviceFiles} ${serviceDirectories.replace(/\S+/g, '$&/*.conf')} httpd/conf/httpd.conf
   apache2/apache2.conf apache2/httpd.conf apache2/ports.conf apache2/mods-enabled/*.load profile.d/xcat.sh profile.d/xcat.csh`);
 
@@ -74,18 +74,18 @@ const ofOneHost = [
 const leftover =
   /(~|\.(bak|old|orig|save|sw[op]|pyc|rpm(new|save|orig)|(dpkg|ucf|xcatha)-[\w-]+|xcatbak|xcatsave|XCATORIG))$/;
 
-export const isLoadedByService = matcher(loadedByServices);
-export const isListedForOneHost = matcher(ofOneHost);
+export const isLoadedByService = globMatcher(serviceConfigPatterns);
+export const isOnHostOnlyList = globMatcher(ofOneHost);
 
 /** A copy of these would replace the other host's system accounts, whose ids differ. */
-export const isAccountFile = matcher(inEtc('passwd group shadow gshadow'));
+export const isAccountFile = globMatcher(inEtc('passwd group shadow gshadow'));
 
-export function belongsToOneHost(path: string): boolean {
-  return leftover.test(path) || isListedForOneHost(path);
+export function isHostSpecific(path: string): boolean {
+  return leftover.test(path) || isOnHostOnlyList(path);
 }
 
 /** Returns a test for the names that match one of the patterns, or lie below a match. `*` and `?` do not match a slash. */
-export function matcher(patterns: readonly string[]): (name: string) => boolean {
+export function globMatcher(patterns: readonly string[]): (name: string) => boolean {
   if (patterns.length === 0) return () => false;
   const sources = patterns.map((pattern) =>
     pattern.replace(/[^\w/]/g, (mark) => ({ '*': '[^/]*', '?': '[^/]' })[mark] ?? `\\${mark}`),
@@ -110,7 +110,7 @@ const commentSyntax = [
 ];
 
 /** A configuration file without comments, empty lines and spacing, other than in quotes. */
-export function withoutLayout(text: string, path: string): string {
+export function stripCommentsAndSpace(text: string, path: string): string {
   const comment = commentSyntax.find(({ paths }) => paths.test(path))?.comment ?? /^()#.*/;
   return text
     .split('\n')

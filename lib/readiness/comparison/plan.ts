@@ -5,10 +5,10 @@ import { messageOf } from '../../ocf/failure';
 import { obstacleFindings } from './checks';
 import { comparisons, findingsOf } from './comparisons';
 import { readPeers } from './facts';
-import { measure, ownJobs } from './measure';
+import { localJobs, scanHost } from './measure';
 import { pairOf } from './pair';
 import { clusterKey, sharedDataKey } from './report';
-import { unguardedFindings } from './state-findings';
+import { passiveJobFindings } from './state-findings';
 
 const limitMs = 45_000;
 
@@ -22,14 +22,14 @@ interface Newcomer {
   readonly isLater: boolean;
 }
 
-export interface PlanRemarks {
+export interface WarningsAndNotes {
   readonly warnings: readonly Message[];
   readonly notes: readonly Message[];
 }
 
 /** What the plan says of a new host's jobs, and of its differences from the host that is set up. Changes nothing, and never throws. */
-export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
-  const alone = (...notes: Message[]) => ({ warnings: unguardedFindings(ownJobs(host)), notes });
+export async function comparisonForPlan(host: Newcomer): Promise<WarningsAndNotes> {
+  const alone = (...notes: Message[]) => ({ warnings: passiveJobFindings(localJobs(host)), notes });
   if (!host.isLater) return alone();
   const later = 'run xcatha-setup check after the set-up';
   try {
@@ -43,7 +43,7 @@ export async function comparisonForPlan(host: Newcomer): Promise<PlanRemarks> {
       return obstacles.length > 0 ? alone(...obstacles) : alone(`no other host has listed its files yet: ${later}`);
     }
     const { scope, ignored: ignoredByOthers } = peer.listing;
-    const { listing } = await measure({ isActive: false, scope, ignoredByOthers }, key, {}, deadline);
+    const { listing } = await scanHost({ isActive: false, scope, ignoredByOthers }, key, {}, deadline);
     const pair = pairOf({ ...listing, node: host.node }, { ...peer.listing, node: peer.node }, peer.node);
     const findings = findingsOf(comparisons, pair).filter(
       ({ remedy = '', pending = [] }) => pending.length > 0 || remedyText(remedy) !== '',

@@ -6,40 +6,40 @@ import { withLockOrTimeout } from '../../host/lock';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import { bootId } from '../../host/run-state';
-import { notAttached } from '../../host/storage/attachment';
+import { detachedPaths } from '../../host/storage/attachment';
 import { Journal, journalFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
-import { running } from '../../services/running';
+import { startedState } from '../../services/running';
 import { virtualAddressesHere } from '../../vip/state';
-import { attachedSet, currentAttachments, sharedStorageAnswers } from '../../xcat/attached';
+import { currentAttachments, isStorageResponsive, usedDataSet } from '../../xcat/attached';
 import { readTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
-import { attachmentsOf, databaseEngines, servedPaths, standardPaths, xcatdUnit } from '../../xcat/layout';
-import { isListed } from '../../xcat/records/listings';
+import { attachmentsOf, bootFileDirs, databaseEngines, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { hasListing } from '../../xcat/records/listings';
 import { isSetUp } from '../../xcat/records/local-set';
-import { recallState, saveState, stateDirectory } from '../cache';
+import { loadCached, saveState, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
-import { isBehind, type Listing, type OwnCopy } from './listing';
-import { type Given, type Memory, measure } from './measure';
-import { forgetOwnCopy, searchOwnCopy } from './own-copy';
-import { matcher } from './places';
+import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
+import { type ScanCache, type ScanRequest, scanHost } from './measure';
+import { findPassiveWrites, resetPassiveWrites } from './own-copy';
+import { globMatcher } from './places';
 import {
   clusterKey,
-  type Head,
-  idOf,
-  publishHead,
-  publishLackOfKey,
+  deleteReportPages,
+  type Header,
+  keyedDigest,
+  publishHeader,
   publishListing,
-  readHeads,
+  publishMissingKey,
+  readHeaders,
   readListing,
   sharedDataKey,
-  withdrawPages,
   withdrawReport,
 } from './report';
-import { clusterMountPoints, namedOnHost, readScope, type Scope, type TableScope } from './scope';
+import { clusterMountPoints, configuredLocalPaths, readScope, type Scope, type TableScope } from './scope';
 
 /** Runs `refreshReport` and the readiness test on every node that is set up, so that no monitor has to. */
 export const compareTimer = 'xcatha-compare.timer';
@@ -63,11 +63,11 @@ interface State {
   /** These three are those of the last listing. */
   readonly ignored: readonly string[];
   readonly ignoredByOthers?: readonly string[];
-  readonly ownCopy?: OwnCopy | undefined;
+  readonly ownCopy?: PassiveWrites | undefined;
 }
 
 /** A request to measure now. On the active node, `check` has read the tables itself. */
-export interface Demand {
+export interface Refresh {
   readonly isFromCheck?: boolean;
   readonly tables?: TableScope | undefined;
 }
@@ -76,7 +76,7 @@ export interface Demand {
  * Measures this host if that is due or demanded, publishes what has changed, and returns the listing. Undefined if nothing was measured, as
  * without a key. @throws Failure as runOk; system errors.
  */
-export async function refreshReport(demand?: Demand, latest = Deadline.in(limitMs)): Promise<Listing | undefined> {
+export async function refreshReport(demand?: Refresh, latest = Deadline.in(limitMs)): Promise<Listing | undefined> {
   if (!isSetUp()) return undefined;
   mkdirSync(stateDirectory, { recursive: true, mode: 0o700 });
   const deadline = latest.within(limitMs);
@@ -85,16 +85,16 @@ export async function refreshReport(demand?: Demand, latest = Deadline.in(limitM
 
 /** The key of this node's report, once `refreshReport` has run. */
 export function currentKey(): Buffer | undefined {
-  const saved = recallState<string>('key');
+  const saved = loadCached<string>('key');
   return clusterKey() ?? (saved ? Buffer.from(saved, 'base64') : undefined);
 }
 
-async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<Listing | undefined> {
+async function refresh(demand: Refresh | undefined, deadline: Deadline): Promise<Listing | undefined> {
   const { key, heads } = await keyAndHeads(deadline);
   const [node = '', published] = [...heads].find(([, { boot }]) => boot === bootId()) ?? [];
-  if (!key) return publishLackOfKey(deadline).then(() => undefined);
+  if (!key) return publishMissingKey(deadline).then(() => undefined);
   const demands = [...(await readAttribute(nodeAttributes.listingDemand, deadline)).values()].sort();
-  const former = recallState<State>('comparison') ?? firstState();
+  const former = loadCached<State>('comparison') ?? firstState();
   const isActive = isServing();
   const others = new Map([...heads].filter(([, head]) => head !== published));
   const state = isActive
@@ -103,14 +103,14 @@ async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<
   const ignoredByOthers = [...others.values()].flatMap(({ ignored = [] }) => ignored);
   const slice = deadline.within(sliceMs[demand?.isFromCheck ? 'check' : 'timer']);
   const search = (ignored: readonly string[]) =>
-    searchOwnCopy(
-      { since: watchedPaths(state.scope), isIgnored: matcher([...ignored, ...ignoredByOthers]), slice },
+    findPassiveWrites(
+      { since: watchedPaths(state.scope), isIgnored: globMatcher([...ignored, ...ignoredByOthers]), slice },
       deadline,
     );
   const searched = await search(former.ignored);
   const isCurrent =
     published?.isActive === isActive &&
-    published.scopeId === idOf(state.scope, key) &&
+    published.scopeId === keyedDigest(state.scope, key) &&
     demands.every((one) => published.demands.includes(one)) &&
     JSON.stringify([state.scopeDue, state.allTablesDue, searched, ignoredByOthers]) ===
       JSON.stringify([former.scopeDue, former.allTablesDue, former.ownCopy, former.ignoredByOthers]);
@@ -122,15 +122,15 @@ async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<
   const ownCopy = ignored.join() === former.ignored.join() ? searched : await search(ignored);
   const listing = { ...measured, ownCopy };
   const head = {
-    id: idOf(listing, key),
-    scopeId: idOf(listing.scope, key),
+    id: keyedDigest(listing, key),
+    scopeId: keyedDigest(listing.scope, key),
     isActive,
     demands,
     ignored: ignored.slice(0, headPatterns),
   };
   await publish(listing, head, published && { ...published, node }, key, deadline);
   const { user, system } = process.cpuUsage(began);
-  const pause = isBehind(listing) ? 0 : Math.min(((user + system) / 1e6) * pauseFactor, periodSeconds.confirm);
+  const pause = hasUnreadFiles(listing) ? 0 : Math.min(((user + system) / 1e6) * pauseFactor, periodSeconds.confirm);
   await saveState('comparison', {
     ...state,
     ...{ scope, ignored, ignoredByOthers, ownCopy },
@@ -140,14 +140,14 @@ async function refresh(demand: Demand | undefined, deadline: Deadline): Promise<
 }
 
 /** A key from the shared data is kept, and read again only if it does not fit a head. */
-async function keyAndHeads(deadline: Deadline): Promise<{ key: Buffer | undefined; heads: Map<string, Head> }> {
+async function keyAndHeads(deadline: Deadline): Promise<{ key: Buffer | undefined; heads: Map<string, Header> }> {
   let key = currentKey();
-  let heads = await readHeads(key, deadline);
+  let heads = await readHeaders(key, deadline);
   if (!clusterKey() && (!key || [...heads.values()].includes('other-key'))) {
-    const directory = attachedSet()?.directory ?? Journal.read()?.options.directory;
+    const directory = usedDataSet()?.directory ?? Journal.read()?.options.directory;
     key = (directory === undefined ? undefined : await sharedDataKey(directory, deadline)) ?? key;
     if (key) await saveState('key', key.toString('base64'));
-    heads = await readHeads(key, deadline);
+    heads = await readHeaders(key, deadline);
   }
   return {
     key,
@@ -163,8 +163,9 @@ function firstState(): State {
 }
 
 function isServing(): boolean {
-  const hasStarted = running.all().some(({ hostsRestored }) => hostsRestored) && unitProcesses(xcatdUnit).length > 0;
-  return hasStarted && attachedSet() !== undefined;
+  const hasStarted =
+    startedState.all().some(({ hostsRestored }) => hostsRestored) && unitProcesses(xcatdUnit).length > 0;
+  return hasStarted && usedDataSet() !== undefined;
 }
 
 function lastSetUp(): number {
@@ -172,7 +173,7 @@ function lastSetUp(): number {
 }
 
 /** While xcatd or the storage does not answer, the last results from the tables stay in force. */
-async function withOwnScope(state: State, demand: Demand | undefined, deadline: Deadline): Promise<State> {
+async function withOwnScope(state: State, demand: Refresh | undefined, deadline: Deadline): Promise<State> {
   const given = demand?.tables;
   const now = uptimeSeconds();
   const { scope } = state;
@@ -186,12 +187,12 @@ async function withOwnScope(state: State, demand: Demand | undefined, deadline: 
   const areAllDue = !isDue && !demand && now >= allTablesDue;
   const readAll = async (directory: string) => {
     const all = await readFileTables(async (table) => (/^(os|linux)image$/.test(table) ? [] : readTable(table, limit)));
-    return namedOnHost(all, directory).filter((path) => !scope.tables?.named.includes(path));
+    return configuredLocalPaths(all, directory).filter((path) => !scope.tables?.named.includes(path));
   };
   return {
     ...state,
     scope: {
-      directory: attachedSet()?.directory,
+      directory: usedDataSet()?.directory,
       shared: currentAttachments().map(({ path }) => path),
       following: scope.following,
       setUpAt: Math.max(scope.setUpAt, lastSetUp()),
@@ -206,27 +207,27 @@ async function withOwnScope(state: State, demand: Demand | undefined, deadline: 
 }
 
 async function ifReadable<T>(read: (directory: string) => Promise<T>): Promise<T | undefined> {
-  const directory = attachedSet()?.directory;
-  return directory !== undefined && (await sharedStorageAnswers()) ? read(directory).catch(() => undefined) : undefined;
+  const directory = usedDataSet()?.directory;
+  return directory !== undefined && (await isStorageResponsive()) ? read(directory).catch(() => undefined) : undefined;
 }
 
 /** The active node's scope, if it is new. A node that has just booted takes any node's. */
 async function adoptedScope(
   own: Scope,
-  others: ReadonlyMap<string, Head>,
+  others: ReadonlyMap<string, Header>,
   key: Buffer,
   deadline: Deadline,
 ): Promise<Scope | undefined> {
   const [node, head] = [...others].find(([, { isActive }]) => isActive) ?? (own.tables ? [] : ([...others][0] ?? []));
-  if (node === undefined || !head || head.scopeId === idOf(own, key)) return undefined;
+  if (node === undefined || !head || head.scopeId === keyedDigest(own, key)) return undefined;
   return (await readListing(node, head, key, deadline))?.scope;
 }
 
-async function listHost(given: Given, key: Buffer, deadline: Deadline): Promise<Listing> {
+async function listHost(given: ScanRequest, key: Buffer, deadline: Deadline): Promise<Listing> {
   // Digests are worthless under another key.
-  const keyId = idOf({}, key);
-  const saved = recallState<Memory & { readonly keyId: string }>('digests');
-  const { listing, memory } = await measure(given, key, saved?.keyId === keyId ? saved : {}, deadline);
+  const keyId = keyedDigest({}, key);
+  const saved = loadCached<ScanCache & { readonly keyId: string }>('digests');
+  const { listing, memory } = await scanHost(given, key, saved?.keyId === keyId ? saved : {}, deadline);
   if (memory) await saveState('digests', { ...memory, keyId });
   return listing;
 }
@@ -239,15 +240,15 @@ function watchedPaths({ shared, setUpAt }: Scope): Record<string, number> {
   const shares = shared.filter((path) => !standard.includes(path) && !isBelow(path, ['/var/log']));
   const here = lastSetUp();
   // The set-up collects what is written to a path that it still has a listing of. A crash leaves links to the shared data.
-  const paths = [...servedPaths, ...shares].filter((path) => !isListed(path));
-  const own = notAttached(attachmentsOf(journal.options.directory, paths));
+  const paths = [...bootFileDirs, ...shares].filter((path) => !hasListing(path));
+  const own = detachedPaths(attachmentsOf(journal.options.directory, paths));
   return Object.fromEntries(own.map(({ path }) => [path, shares.includes(path) ? Math.max(here, setUpAt) : here]));
 }
 
 async function publish(
   listing: Listing,
-  head: Omit<Head, 'format' | 'boot' | 'at' | 'pages'>,
-  published: (Head & { readonly node: string }) | undefined,
+  head: Omit<Header, 'format' | 'boot' | 'at' | 'pages'>,
+  published: (Header & { readonly node: string }) | undefined,
   key: Buffer,
   deadline: Deadline,
 ): Promise<void> {
@@ -258,15 +259,15 @@ async function publish(
   // A run that was killed may have replaced some of the pages.
   const isWhole = isSame && (await readListing(published.node, published, key, deadline)) !== undefined;
   const pages = isWhole ? published.pages : await publishListing(listing, head.id, key, deadline);
-  await publishHead({ ...head, boot: bootId(), at, pages }, key, deadline);
-  await withdrawPages(pages, published?.pages ?? 0, deadline);
+  await publishHeader({ ...head, boot: bootId(), at, pages }, key, deadline);
+  await deleteReportPages(pages, published?.pages ?? 0, deadline);
 }
 
 /** Ends the comparison on a node that leaves the pair. Throws system errors. */
 export async function stopComparing(deadline: Deadline): Promise<void> {
   await stopTrigger(compareTimer, deadline);
   await withdrawReport(currentKey(), deadline);
-  forgetOwnCopy();
+  resetPassiveWrites();
   await withdrawReadiness(deadline);
   rmSync(stateDirectory, { recursive: true, force: true });
 }

@@ -21,7 +21,7 @@ const [nonceBytes, tagBytes] = [12, 16];
 const pageLength = 60_000;
 const pageLimit = 32;
 
-export interface Head {
+export interface Header {
   readonly format: number;
   /** The host's boot id, by which it knows its own head. */
   readonly boot: string;
@@ -38,9 +38,9 @@ export interface Head {
   readonly ignored?: readonly string[];
 }
 
-export type Unreadable = 'other-key' | 'other-release';
+export type ReadError = 'other-key' | 'other-release';
 
-export function idOf(value: object, key: Buffer): string {
+export function keyedDigest(value: object, key: Buffer): string {
   return createHmac('sha256', key).update(JSON.stringify(value)).digest('base64url').slice(0, 16);
 }
 
@@ -63,11 +63,14 @@ function unseal<T>(text: string, key: Buffer): T | undefined {
 }
 
 /** The heads of all nodes that have one, this node's included; none where Pacemaker does not run. */
-export async function readHeads(key: Buffer | undefined, deadline: Deadline): Promise<Map<string, Head | Unreadable>> {
+export async function readHeaders(
+  key: Buffer | undefined,
+  deadline: Deadline,
+): Promise<Map<string, Header | ReadError>> {
   const texts = await readAttribute(nodeAttributes.listingHead, deadline);
   return new Map(
     [...texts].map(([node, text]) => {
-      const head = key && unseal<Head>(text, key);
+      const head = key && unseal<Header>(text, key);
       return [node, head === undefined ? 'other-key' : head.format === format ? head : 'other-release'];
     }),
   );
@@ -76,7 +79,7 @@ export async function readHeads(key: Buffer | undefined, deadline: Deadline): Pr
 /** Undefined if the pages do not fit the head, as while the node replaces them. */
 export async function readListing(
   node: string,
-  head: Head,
+  head: Header,
   key: Buffer,
   deadline: Deadline,
 ): Promise<Listing | undefined> {
@@ -112,12 +115,12 @@ function withoutLargestSection(listing: Listing): Listing {
 }
 
 /** @throws Failure as runOk. */
-export function publishHead(head: Omit<Head, 'format'>, key: Buffer, deadline: Deadline): Promise<void> {
+export function publishHeader(head: Omit<Header, 'format'>, key: Buffer, deadline: Deadline): Promise<void> {
   return replaceHead(seal({ ...head, format }, key), deadline);
 }
 
 /** Tells the other nodes that this one has no key. @throws Failure as runOk. */
-export function publishLackOfKey(deadline: Deadline): Promise<void> {
+export function publishMissingKey(deadline: Deadline): Promise<void> {
   return replaceHead('no-key', deadline);
 }
 
@@ -128,22 +131,22 @@ async function replaceHead(value: string, deadline: Deadline): Promise<void> {
 }
 
 /** Frees the pages from `first` up to `end`. Never throws. */
-export async function withdrawPages(first: number, end: number, deadline: Deadline): Promise<void> {
+export async function deleteReportPages(first: number, end: number, deadline: Deadline): Promise<void> {
   for (let page = first; page < end; page++)
     await succeeds(setAttribute(nodeAttributes.listingPage(page), noValue, { deadline }));
 }
 
 /** The nodes that report as releases up to 0.4.0 did. */
-export async function earlierReporters(deadline: Deadline): Promise<string[]> {
+export async function nodesWithLegacyReports(deadline: Deadline): Promise<string[]> {
   return [...(await readAttribute(nodeAttributes.comparison, deadline)).keys()];
 }
 
 /** For a node that leaves the pair. Never throws. */
 export async function withdrawReport(key: Buffer | undefined, deadline: Deadline): Promise<void> {
-  const heads = await readHeads(key, deadline);
+  const heads = await readHeaders(key, deadline);
   await succeeds(replaceHead(noValue, deadline));
   for (const head of heads.values())
-    if (typeof head === 'object' && head.boot === bootId()) await withdrawPages(0, head.pages, deadline);
+    if (typeof head === 'object' && head.boot === bootId()) await deleteReportPages(0, head.pages, deadline);
 }
 
 export const keyAdvice =

@@ -3,16 +3,16 @@ import { trimSlash } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import { shellWord } from '../../host/programs/shell-word';
 import { unitDirectories } from '../../host/programs/unit-files';
-import type { Inputs } from './inputs';
+import type { TrackedFiles } from './inputs';
 
 // Reads what cron, anacron and systemd's timers run.
 
-export const activeTest = '--is-active';
-const guard = `/usr/sbin/xcatha-failover ${activeTest}`;
+export const isActiveFlag = '--is-active';
+const guard = `/usr/sbin/xcatha-failover ${isActiveFlag}`;
 const siteUnits = '/etc/systemd/system';
 
 /** Stands for the part of a command that may hold a password. */
-export const omission = '...';
+export const redactionMarker = '...';
 
 /** A line to write, and where. It may have an `omission`. */
 export interface Edit {
@@ -21,7 +21,7 @@ export interface Edit {
 }
 
 /** A line of a crontab, a script that cron runs, or an enabled timer. */
-export interface Scheduled {
+export interface ScheduleEntry {
   readonly file: string;
   /** For messages: the file, and in a crontab the line. */
   readonly place: string;
@@ -38,12 +38,12 @@ export interface Scheduled {
 }
 
 /** Never throws. */
-export function readSchedules(inputs: Inputs): Scheduled[] {
+export function readSchedules(inputs: TrackedFiles): ScheduleEntry[] {
   const lines = crontabs(inputs).flatMap((table) => linesOf(table, inputs.text(table.file) ?? ''));
   return [...lines, ...periodicScripts(lines, inputs), ...timers(inputs)];
 }
 
-export function codeOf(text: string): string {
+export function withoutComments(text: string): string {
   return textLines(text)
     .map((line) => line.replace(/(^|\s)#.*/, '').trim())
     .filter(Boolean)
@@ -51,7 +51,7 @@ export function codeOf(text: string): string {
 }
 
 /** The files of a directory, without the copies that cron passes over. */
-function cronFiles(inputs: Inputs, directory: string): string[] {
+function cronFiles(inputs: TrackedFiles, directory: string): string[] {
   return inputs
     .names(directory)
     .filter((name) => !/^[.#]|(~|,v?|\.(rpm\w+|dpkg-\w+|ucf-\w+|swp))$/.test(name))
@@ -66,7 +66,7 @@ interface Crontab {
   readonly syntax: RegExp;
 }
 
-function crontabs(inputs: Inputs): Crontab[] {
+function crontabs(inputs: TrackedFiles): Crontab[] {
   const syntax = /^\s*(@\w+|-?[\d*~]\S*(?:\s+\S+){4})\s+(\S.*)$/;
   const ofUsers = ['', '/crontabs', '/tabs'].flatMap((name) => cronFiles(inputs, `/var/spool/cron${name}`));
   return [
@@ -79,16 +79,16 @@ function crontabs(inputs: Inputs): Crontab[] {
 /** One command of a list that is separated by semicolons. */
 const listItem = /(?:\\.|"[^"]*"|'[^']*'|\([^)]*\)|\{[^}]*\}|[^;])+/g;
 
-function linesOf({ file, owner, syntax }: Crontab, text: string): Scheduled[] {
+function linesOf({ file, owner, syntax }: Crontab, text: string): ScheduleEntry[] {
   const lines = textLines(text);
   const variables = new Map(lines.flatMap(assignmentIn));
   const searchPath = variables.get('PATH')?.match(/[^:"'\s]+/g) ?? undefined;
-  return lines.flatMap((line, at): Scheduled[] => {
+  return lines.flatMap((line, at): ScheduleEntry[] => {
     const [, times, rest = ''] = syntax.exec(line) ?? [];
     if (times === undefined) return [];
     const user = owner ?? rest.replace(/\s.*/, '');
     const command = (owner ? rest : rest.slice(user.length)).trim();
-    const code = codeOf(command.replace(/\$\{?(\w+)\}?/g, (word, name) => variables.get(name) ?? word));
+    const code = withoutComments(command.replace(/\$\{?(\w+)\}?/g, (word, name) => variables.get(name) ?? word));
     const place = `${file} line ${at + 1}`;
     const shown = withoutPasswords(command);
     // Only root can ask whether the node is active.
@@ -121,7 +121,7 @@ function withoutPasswords(command: string): string {
     words.every((word) => pathOrRedirection.test(word) || (harmlessProgram.test(program) && plainWord.test(word)));
   if (calls.every(isHarmless)) return command;
   const first = calls[0]?.[0] ?? '';
-  return plainWord.test(first) ? `${first} ${omission}` : omission;
+  return plainWord.test(first) ? `${first} ${redactionMarker}` : redactionMarker;
 }
 
 function assignmentIn(line: string): [name: string, value: string][] {
@@ -130,10 +130,10 @@ function assignmentIn(line: string): [name: string, value: string][] {
 }
 
 /** The scripts in cron's usual directories, and in those that a line without the test gives to run-parts. */
-function periodicScripts(lines: readonly Scheduled[], inputs: Inputs): Scheduled[] {
+function periodicScripts(lines: readonly ScheduleEntry[], inputs: TrackedFiles): ScheduleEntry[] {
   const named = lines
     .map(({ commands }) => commands.join(';'))
-    .filter((code) => !code.includes(activeTest))
+    .filter((code) => !code.includes(isActiveFlag))
     .flatMap((code) => [...code.matchAll(/\brun-parts(?:\s+-\S+)*\s+(\/[^\s;&|)]+)/g)])
     .map(([, directory = '']) => trimSlash(directory));
   const usual = ['hourly', 'daily', 'weekly', 'monthly'].map((period) => `/etc/cron.${period}`);
@@ -142,11 +142,11 @@ function periodicScripts(lines: readonly Scheduled[], inputs: Inputs): Scheduled
     const text = inputs.text(file);
     if (text === undefined || ((inputs.stats(file)?.mode ?? 0) & 0o111) === 0) return [];
     const guarding = { where: `begin ${file} with`, line: `${guard} || exit 0` };
-    return [{ file, place: file, name: basename(file), user: 'root', commands: [codeOf(text)], guarding }];
+    return [{ file, place: file, name: basename(file), user: 'root', commands: [withoutComments(text)], guarding }];
   });
 }
 
-function timers(inputs: Inputs): Scheduled[] {
+function timers(inputs: TrackedFiles): ScheduleEntry[] {
   const links = [
     ...inputs.names(siteUnits).flatMap((name) => (/\.(wants|requires)$/.test(name) ? `${siteUnits}/${name}` : [])),
     // A package may enable its own timer.
@@ -166,7 +166,7 @@ function timers(inputs: Inputs): Scheduled[] {
 }
 
 /** The values of some settings in a unit's file and in the site's drop-ins. */
-function unitValues(inputs: Inputs, unit: string, keys: RegExp): string[] {
+function unitValues(inputs: TrackedFiles, unit: string, keys: RegExp): string[] {
   const names = [...new Set([unit, unit.replace(/@.*\./, '@.')])];
   const files = names.flatMap((name) => unitDirectories.map((directory) => `${directory}/${name}`));
   const main = files.map((file) => inputs.text(file)).find((text) => text !== undefined);

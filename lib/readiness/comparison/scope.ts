@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { isBelow, outermostPaths, trimSlash } from '../../host/files/paths';
 import { sortedUnique } from '../../host/lists';
 import { familyOf, prefixLength } from '../../host/network/ip-address';
-import { addressOf, contains } from '../../host/network/routes';
+import { networkContains, withoutPrefix } from '../../host/network/routes';
 import { sharedStorage } from '../../host/storage/storage';
-import { followingPaths, hostFiles } from '../../inspection/facts/unshared-paths';
+import { hostFiles, pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { currentAttachments } from '../../xcat/attached';
@@ -70,14 +70,14 @@ export async function readScope(known: TableRows, request: ScopeRequest, deadlin
     texts.set(path, text);
     sources.push(path, ...synclistSources(text, environment));
   }
-  const following = followingPaths();
+  const following = pathsThatFailOver();
   const networks = networksIn(tables);
   return {
     sources: sortedUnique(sources.filter((path) => !isBelow(path, following))),
-    named: namedOnHost(tables, directory),
+    named: configuredLocalPaths(tables, directory),
     users: sortedUnique(policyUsers(tables)),
     networks,
-    connected: networks.filter((network) => virtual.some((ip) => contains(network, ip))),
+    connected: networks.filter((network) => virtual.some((ip) => networkContains(network, ip))),
     managed: await managedAddresses({ ...known, ...tables }, isFromCheck, deadline),
   };
 }
@@ -90,7 +90,7 @@ export function clusterMountPoints(cib: Cib): string[] {
 }
 
 /** Throws system errors. */
-export function namedOnHost(tables: TableRows, directory: string): string[] {
+export function configuredLocalPaths(tables: TableRows, directory: string): string[] {
   const shared = { directory, paths: currentAttachments().map(({ path }) => path), isAttached: true };
   return hostFiles(tables, shared, [])
     .named.map(({ path }) => path)
@@ -98,7 +98,7 @@ export function namedOnHost(tables: TableRows, directory: string): string[] {
 }
 
 /** All that the tables and the services' configuration name, other than synclists. */
-export function namedPaths({ tables, namedElsewhere = [], included = [] }: Scope): string[] {
+export function configuredScopePaths({ tables, namedElsewhere = [], included = [] }: Scope): string[] {
   return outermostPaths([...(tables?.named ?? []), ...namedElsewhere, ...included]).sort();
 }
 
@@ -108,7 +108,7 @@ export function networksIn(tables: TableRows): string[] {
   const routes = enabledRows(tables, 'routes').filter(({ routename = '' }) => own.includes(routename));
   const networks = [...enabledRows(tables, 'networks'), ...routes].flatMap(({ net = '', mask = '' }) => {
     const prefix = prefixLength(net.split('/')[1] ?? mask.replace(/^\//, ''));
-    return familyOf(addressOf(net)) && prefix && !net.startsWith('fe80:') ? `${addressOf(net)}/${prefix}` : [];
+    return familyOf(withoutPrefix(net)) && prefix && !net.startsWith('fe80:') ? `${withoutPrefix(net)}/${prefix}` : [];
   });
   return sortedUnique(networks);
 }

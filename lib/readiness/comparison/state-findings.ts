@@ -17,9 +17,9 @@ import { groupedBy } from '../../xcat/references/change';
 import type { Job } from './jobs';
 import type { Host } from './listing';
 import { routeLimit } from './measure';
-import { ifIntended, type Pair } from './pair';
+import { ignoreAdvice, type Pair } from './pair';
 import { ignoreFile } from './places';
-import { type Edit, omission } from './schedules';
+import { type Edit, redactionMarker } from './schedules';
 
 // What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, and jobs.
 
@@ -95,7 +95,7 @@ export function routeFinding(pair: Pair): Finding {
   // A sentence before a command would be taken to introduce it, and get its host.
   const commands = steps.filter((step) => typeof step !== 'string');
   const sentences = steps.filter((step) => typeof step === 'string');
-  return warning(seen, [commands, sentences, "add it to that host's network configuration too", ifIntended]);
+  return warning(seen, [commands, sentences, "add it to that host's network configuration too", ignoreAdvice]);
 }
 
 export function timeFinding(pair: Pair): Finding {
@@ -122,14 +122,14 @@ export function timeFinding(pair: Pair): Finding {
 }
 
 /** The jobs that would run on a passive node. `where` precedes each place, such as `on mn1, `. */
-export function unguardedFindings(jobs: readonly Job[], where = ''): Finding[] {
+export function passiveJobFindings(jobs: readonly Job[], where = ''): Finding[] {
   return jobs.flatMap(({ place, does, guarding }) =>
     does && guarding ? warning(`${where}${place} ${does}, also on a passive node`, editRemedy(guarding)) : [],
   );
 }
 
 function editRemedy({ where, line }: Edit): Remedy {
-  return remedy`${where}${line.includes(omission) ? ` (keep your command in place of ${omission})` : ''}: ${{ command: line }}`;
+  return remedy`${where}${line.includes(redactionMarker) ? ` (keep your command in place of ${redactionMarker})` : ''}: ${{ command: line }}`;
 }
 
 export function jobFinding({ own, other, isExempt }: Pair): Finding {
@@ -142,7 +142,7 @@ export function jobFinding({ own, other, isExempt }: Pair): Finding {
         const text = `${place}, or a script that it calls, differs between the hosts`;
         return isForXcat && !same.some(({ digest }) => digest === job.digest) ? [{ ...job, text, steps: [] }] : [];
       }
-      // unguardedFindings has the line for a job of xCAT's without the test.
+      // passiveJobFindings has the line for a job of xCAT's without the test.
       const copy = line === undefined || guarding ? undefined : { where: `on ${second.node}, add to ${file}`, line };
       const edit = isForXcat ? copy : guarding;
       return [{ ...job, text: `only ${host.node} has ${place}`, steps: edit ? [editRemedy(edit)] : [] }];
@@ -150,11 +150,11 @@ export function jobFinding({ own, other, isExempt }: Pair): Finding {
   const lone = [...onlyOn(own, other), ...onlyOn(other, own)];
   const found = (some: typeof lone, first: string) => {
     const steps = some.slice(0, shownItems).flatMap((one) => one.steps);
-    return warning(counted('jobs differ', distinct(some.map(({ text }) => text))), [first, ...steps, ifIntended]);
+    return warning(counted('jobs differ', distinct(some.map(({ text }) => text))), [first, ...steps, ignoreAdvice]);
   };
   const [ofXcat, rest] = [lone.filter(({ isForXcat }) => isForXcat), lone.filter(({ isForXcat }) => !isForXcat)];
   const warnings = [
-    ...[own, other].flatMap((host) => unguardedFindings(jobsOf(host), `on ${host.node}, `)),
+    ...[own, other].flatMap((host) => passiveJobFindings(jobsOf(host), `on ${host.node}, `)),
     ...(ofXcat.length > 0 ? [found(ofXcat, 'install the same jobs and scripts on all nodes')] : []),
   ];
   if (rest.length === 0) return mergeFindings(ok(`${own.jobs.length} compared with ${other.node}`), ...warnings);

@@ -1,16 +1,16 @@
 import { shareddata } from '../../cluster/configuration/resources';
 import { isStarted } from '../../cluster/state/situation';
-import { requireShape } from '../../host/files/shape';
+import { requireValid } from '../../host/files/shape';
 import { waitingFor } from '../../host/waiting';
-import { answersTo, valueIfKnown } from '../../inspection/fact';
-import { isMountedElsewhere, siteQuestions } from '../../inspection/questions';
+import { runQueries, valueIfKnown } from '../../inspection/fact';
+import { factQueries, isMountedElsewhere } from '../../inspection/questions';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { SetupOptions } from '../../options';
 import { isSetUp } from '../../xcat/records/local-set';
 import { Refusal } from '../refusal';
 import { sendRequest } from './channel';
-import { type RelayedView, type RelayRequests, viewShape } from './protocol';
+import { type RelayRequests, type SharedDirectoryInfo, validDirectoryInfo } from './protocol';
 
 const lookMs = 60_000;
 
@@ -27,16 +27,16 @@ export function askActiveNode<Name extends keyof RelayRequests>(
  * Asks the active node to describe the shared directory. Returns undefined unless it is mounted only on another node. @throws Refusal if
  * that node does not answer.
  */
-export async function relayedView(request: SetupOptions): Promise<RelayedView | undefined> {
-  const { cluster, settings, storage, role } = siteQuestions(Deadline.in(lookMs), request);
+export async function askForSharedDirectory(request: SetupOptions): Promise<SharedDirectoryInfo | undefined> {
+  const { cluster, settings, storage, role } = factQueries(Deadline.in(lookMs), request);
   const here = valueIfKnown(await cluster());
   const data = here?.situation.resources.find(({ id }) => id === shareddata.name);
   if (!here || !data || !isStarted(data)) return undefined;
-  const facts = await answersTo({ cluster, settings, storage, role });
+  const facts = await runQueries({ cluster, settings, storage, role });
   if (!valueIfKnown(facts.storage) || !isMountedElsewhere(facts)) return undefined;
   try {
     const view = await askActiveNode(here.node, 'look', {});
-    return requireShape(view, viewShape, "the active node's answer");
+    return requireValid(view, validDirectoryInfo, "the active node's answer");
   } catch (error) {
     // A DRBD disk can be replaced without the answer.
     if (request.drbd !== undefined && isSetUp()) return undefined;

@@ -1,11 +1,11 @@
 import { deletePropertySet, putPropertySet } from '../../cluster/property-set';
-import { anyText, anything, fields, optional, requireShape } from '../../host/files/shape';
+import { anyText, anything, fields, optional, requireValid } from '../../host/files/shape';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf, succeeds } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { nodeAttributes, readAttribute, setAttribute } from '../../pacemaker/node-attributes';
-import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf, unpack } from './encryption';
+import { decrypt, encrypterFor, messageText, newKeys, pack, splitMessage, unpack } from './encryption';
 
 // A set-up writes its request to its own property set in the CIB, and the active node replaces it with the answer. Pacemaker enforces the
 // writer's ACLs on property sets. It does not on node attributes: pacemaker-attrd accepts an update from any member of haclient, and writes
@@ -35,7 +35,7 @@ export async function sendRequest(node: string, request: object): Promise<unknow
       await deadline.sleep(pollMs);
       const found = await read(node);
       if (found === message) continue;
-      const answer = attempt(() => decrypt(keys, partsOf(found, 'answer') ?? []));
+      const answer = attempt(() => decrypt(keys, splitMessage(found, 'answer') ?? []));
       if (answer !== undefined) return valueIn(answer);
       // A late answer to a killed run, or the cleanup of such an answer, has replaced this request.
       await write(node, message);
@@ -48,7 +48,7 @@ export async function sendRequest(node: string, request: object): Promise<unknow
 }
 
 function valueIn(answer: unknown): unknown {
-  const { value, error } = requireShape(answer, answerShape, "the active node's answer");
+  const { value, error } = requireValid(answer, answerShape, "the active node's answer");
   if (error !== undefined) throw new Error(`on the active node: ${error}`);
   return value;
 }
@@ -78,7 +78,7 @@ export async function serveRequests(handle: Handler): Promise<void> {
 
 /** Returns the encrypted answer, or undefined if the message is not a request with a valid key. */
 async function answerTo(message: string, work: (request: Buffer) => Promise<unknown>): Promise<string | undefined> {
-  const [key, request] = partsOf(message, 'request') ?? [];
+  const [key, request] = splitMessage(message, 'request') ?? [];
   const encrypt = key && attempt(() => encrypterFor(key));
   if (!encrypt || !request) return undefined;
   try {

@@ -16,7 +16,7 @@ export function messageText(kind: MessageKind, parts: readonly Buffer[]): string
 }
 
 /** Returns the parts of a message, or undefined if it is of another kind. */
-export function partsOf(text: string, kind: MessageKind): Buffer[] | undefined {
+export function splitMessage(text: string, kind: MessageKind): Buffer[] | undefined {
   const [found, ...parts] = text.split('.');
   return found === kind ? parts.map((part) => Buffer.from(part, 'base64url')) : undefined;
 }

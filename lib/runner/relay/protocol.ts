@@ -10,8 +10,8 @@ import {
   number,
   oneOf,
   optional,
-  type Shape,
   type TypeOf,
+  type Validator,
 } from '../../host/files/shape';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
 import type { HostKeys } from '../../services/ssh';
@@ -38,7 +38,7 @@ const requests = {
 };
 
 export type RelayRequests = { [Name in keyof typeof requests]: TypeOf<(typeof requests)[Name]> };
-export const requestShapes: { readonly [Name in keyof RelayRequests]: Shape<RelayRequests[Name]> } = requests;
+export const requestShapes: { readonly [Name in keyof RelayRequests]: Validator<RelayRequests[Name]> } = requests;
 
 const storageShape = fields<StorageFacts>({
   kind: oneOf(['directory', 'other', 'absent']),
@@ -64,13 +64,13 @@ const storageShape = fields<StorageFacts>({
     }),
   ),
   records: listOf(nodeRecordShape),
-}) as Shape<StorageFacts>;
+}) as Validator<StorageFacts>;
 
 /**
  * The answer to `look`, the only request that returns a value. The keys and the resource file are whole files, so their content is not
  * validated.
  */
-export const viewShape = fields({
+export const validDirectoryInfo = fields({
   storage: storageShape,
   /** Whether each shared path is a file or a directory, keyed by its location in the shared directory. */
   kinds: mapOf<string | undefined>(line),
@@ -98,4 +98,4 @@ export const viewShape = fields({
 });
 
 /** The shared directory as the active node describes it to a node that cannot mount it. */
-export interface RelayedView extends TypeOf<typeof viewShape> {}
+export interface SharedDirectoryInfo extends TypeOf<typeof validDirectoryInfo> {}

@@ -1,14 +1,14 @@
 import { withLockOrTimeout } from '../../host/lock';
-import type { Attachment } from '../../host/storage/attachment';
+import type { SharedPath } from '../../host/storage/attachment';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
 import { backUpConfiguration } from '../data/directories';
-import { recordGenerated } from '../data/record';
+import { recordConfigExists } from '../data/record';
 import { restoreServiceData } from '../data/restore';
-import { type Running, recordStarted, running, updateState } from '../running';
+import { recordStarted, type StartedState, startedState, updateState } from '../running';
 import { type ServiceInstance, withChosenDhcp } from '../selection';
 import { generateAndStart, isNonXcatd, type NonXcatdService, startService } from './start-service';
 import type { ServiceContext } from './with-retries';
@@ -22,18 +22,18 @@ import type { ServiceContext } from './with-retries';
  */
 export function generateConfigurations(
   site: SiteTable,
-  roleState: RoleState | undefined,
+  savedState: SavedState | undefined,
   context: ServiceContext,
 ): Promise<ReadonlyMap<ServiceName, unknown>> {
   return withLockOrTimeout('/run/xcatha-making.lock', context.deadline, async () => {
     const problems = new Map<ServiceName, unknown>();
-    for (const resource of running.resources()) {
-      const state = running.recall(resource);
+    for (const resource of startedState.resources()) {
+      const state = startedState.recall(resource);
       if (!state) continue;
       for (const service of servicesPendingConfig(state)) {
         problems.set(service.name, undefined);
         try {
-          recordStarted(resource, service.name, await generate(service, resource, state, site, roleState, context));
+          recordStarted(resource, service.name, await generate(service, resource, state, site, savedState, context));
         } catch (error) {
           problems.set(service.name, error);
         }
@@ -47,24 +47,24 @@ export function generateConfigurations(
 async function generate(
   service: NonXcatdService,
   resource: string,
-  state: Running,
+  state: StartedState,
   site: SiteTable,
-  roleState: RoleState | undefined,
+  savedState: SavedState | undefined,
   context: ServiceContext,
 ): Promise<ServiceInstance | undefined> {
-  if (!roleState) return generateAndStart(service, site, context);
+  if (!savedState) return generateAndStart(service, site, context);
   const { log } = context;
   // Where the site table names another DHCP server than expected, its directories are attached now.
-  await restoreServiceData(resource, [service], state.site, roleState, log);
-  const outdated = await backUp(service, running.recall(resource)?.attachedDirectories ?? [], roleState, log);
+  await restoreServiceData(resource, [service], state.site, savedState, log);
+  const outdated = await backUp(service, startedState.recall(resource)?.attachedDirectories ?? [], savedState, log);
   const started = await (outdated
     ? startService(service, site, 'asItIs', context)
     : generateAndStart(service, site, context));
   const made = started && outdated ? { ...started, outdated } : started;
   // A configuration that leaves the service idle also counts as generated, so the next start does not ask xCAT again.
   const isMade = made ? made.outdated === undefined : catalogue[service.name].idleReason?.() !== undefined;
-  const isPartial = made?.outdated && !outdated && (await acceptUnfinished(service, roleState));
-  if (isMade || isPartial) await recordGenerated(made ?? service, roleState);
+  const isPartial = made?.outdated && !outdated && (await acceptUnfinished(service, savedState));
+  if (isMade || isPartial) await recordConfigExists(made ?? service, savedState);
   return made;
 }
 
@@ -72,7 +72,7 @@ async function generate(
  * If xCAT has rewritten a configuration only in part, and the service runs on it, the next start would delete it and get no further. So
  * this notes the attempt in the mark, which stays for the monitor to report. Returns whether there is a mark. @throws Failure `storage-*`.
  */
-async function acceptUnfinished({ name }: NonXcatdService, { storage }: RoleState): Promise<boolean> {
+async function acceptUnfinished({ name }: NonXcatdService, { storage }: SavedState): Promise<boolean> {
   const mark = catalogue[name].generator?.unfinishedMark;
   return mark !== undefined && storage.overwrite(mark, 'no start repeats this\n', { sync: true });
 }
@@ -80,12 +80,12 @@ async function acceptUnfinished({ name }: NonXcatdService, { storage }: RoleStat
 /** Keeps a copy of the configuration that xCAT is about to replace. Returns why that has failed, if so. */
 async function backUp(
   service: NonXcatdService,
-  attached: readonly Attachment[],
-  roleState: RoleState,
+  attached: readonly SharedPath[],
+  savedState: SavedState,
   log: Log,
 ): Promise<string | undefined> {
   try {
-    const copy = await backUpConfiguration(service, attached, roleState);
+    const copy = await backUpConfiguration(service, attached, savedState);
     if (copy !== undefined)
       log.warning(`xCAT regenerates the configuration of ${service.name}; the former one is kept in ${copy}`);
     return undefined;
@@ -96,7 +96,7 @@ async function backUp(
 
 /** Switches to the DHCP server that the site table selects, if the saved settings named the other, and schedules its configuration. */
 export function correctDhcp(site: SiteTable, log: Log): void {
-  for (const resource of running.resources()) {
+  for (const resource of startedState.resources()) {
     updateState(resource, ({ services, pendingConfig = [] }) => {
       const chosen = withChosenDhcp(services, site, log);
       const isOther = chosen.some(({ units }, index) => units[0] !== services[index]?.units[0]);
@@ -107,12 +107,12 @@ export function correctDhcp(site: SiteTable, log: Log): void {
 
 /** Returns a resource's pending services, and records that they will be started on their existing configuration. Throws system errors. */
 export function cancelGeneration(resource: string): NonXcatdService[] {
-  const state = running.recall(resource);
+  const state = startedState.recall(resource);
   updateState(resource, () => ({ pendingConfig: [] }));
   return state ? servicesPendingConfig(state) : [];
 }
 
 /** Returns the services of a resource whose configuration xCAT has yet to generate. */
-function servicesPendingConfig({ services, pendingConfig = [] }: Running): NonXcatdService[] {
+function servicesPendingConfig({ services, pendingConfig = [] }: StartedState): NonXcatdService[] {
   return services.filter(isNonXcatd).filter(({ name }) => pendingConfig.includes(name));
 }

@@ -1,39 +1,39 @@
 import { takeOverUnits } from '../../host/programs/owned-units';
-import { identify } from '../../host/programs/processes';
+import { identityOf } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { disableAtBoot } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { Failure, messageOf, type Problem } from '../../ocf/failure';
-import { openRoleState, restoreOrWarn } from '../../role-state/role-state';
+import { openSavedState, restoreOrWarn } from '../../role-state/role-state';
 import { restoreRootKeys } from '../../role-state/root-keys';
 import { restoreHostsEntries } from '../../role-state/saved-hosts';
 import { readSavedSite, saveSite } from '../../role-state/saved-site';
 import { readSite, type SiteTable } from '../../xcat/client';
-import { catalogue, roleUnits, type ServiceName, unitsOf } from '../catalogue';
+import { catalogue, managedUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
 import { saveConsoleServer } from '../consoles';
 import { restoreServiceData } from '../data/restore';
 import { watchForChanges } from '../data/save-state';
-import { adoptInterfaces } from '../dhcp/adopt-interfaces';
-import { noteKeptEdits } from '../faults/accepted-config';
+import { storeNicsInTables } from '../dhcp/adopt-interfaces';
+import { reportEditBackups } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
-import { forgetNotes } from '../faults/notes';
+import { clearDiagnoses } from '../faults/notes';
 import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
 import { restoreTimeConfig } from '../ntp/time-config';
 import { recordServices } from '../required/reports';
 import { missingAtStart, missingReason, readServiceRecord } from '../required/required-services';
-import { cachedSite, cacheSiteTable, type Running, recordStarted, running, updateState } from '../running';
+import { cachedSite, cacheSiteTable, recordStarted, type StartedState, startedState, updateState } from '../running';
 import {
   chooseServices,
-  needsNoXcatd,
+  isNetworkService,
   ownedUnitNames,
-  requestedForAction,
   type ServiceInstance,
   type ServiceOptions,
   serviceNamesOf,
+  servicesForAction,
   withChosenDhcp,
 } from '../selection';
 import { updateTftp } from '../tftp';
@@ -41,8 +41,8 @@ import { ownedUnits } from '../unit-settings';
 import { installFlushHook } from '../xcatd/flush-hook';
 import { runsTftp, xcatdIsUp } from '../xcatd/service';
 import { cancelGeneration, correctDhcp, generateConfigurations } from './pending-config';
-import { recordWorking } from './review-config';
-import { excuseFailure, startOrFallBack } from './start-recovery';
+import { recordStartedOk } from './review-config';
+import { startOrFallBack, tolerateFailedStart } from './start-recovery';
 import { isNonXcatd, type NonXcatdService, startService, stopConflictingUnits } from './start-service';
 import { startXcatd } from './start-xcatd';
 import { serviceContext } from './with-retries';
@@ -61,13 +61,13 @@ export async function prepareStart(
   whyDatabaseWaits: () => Promise<Problem | undefined>,
 ) {
   const { deadline, log, instance } = context;
-  const roleState = await openRoleState(context.node, deadline);
-  const known = running.recall(instance);
+  const savedState = await openSavedState(context.node, deadline);
+  const known = startedState.recall(instance);
   const [saved, record] = await Promise.all([
-    known?.site ?? readSavedSite(roleState),
-    roleState && readServiceRecord(instance, roleState),
+    known?.site ?? readSavedSite(savedState),
+    savedState && readServiceRecord(instance, savedState),
   ]);
-  const asked = requestedForAction(options, context, record?.asked);
+  const asked = servicesForAction(options, context, record?.asked);
   const runsXcatd = asked.names.includes('xcatd');
   const site = runsXcatd ? saved : ((await currentSite(saved, context)) ?? saved);
   const missing = record ? missingAtStart(record, asked, site) : [];
@@ -75,18 +75,18 @@ export async function prepareStart(
   // A site that writes the configurations itself may have one for the other DHCP server.
   const isTried = (name: ServiceName) => options.regenerate === 'never' && unitsOf(name).length > 0;
   const names = asked.names.filter((name) => !missing.some((one) => one.name === name) || isTried(name));
-  const ofNfs = await prepareNfs(asked, options.except ?? [], known, roleState, context);
-  const chosen = await chooseServices({ ...asked, names }, roleState, deadline);
+  const ofNfs = await prepareNfs(asked, options.except ?? [], known, savedState, context);
+  const chosen = await chooseServices({ ...asked, names }, savedState, deadline);
   // The resource that runs xcatd skips any service that another resource runs, whatever the parameters say, so that no service has two
   // owners.
-  const others = runsXcatd ? running.all(instance).flatMap((other) => serviceNamesOf(other.services)) : [];
+  const others = runsXcatd ? startedState.all(instance).flatMap((other) => serviceNamesOf(other.services)) : [];
   const own = chosen.filter(({ name }) => !others.includes(name));
   const services = site.master === '' ? own : withChosenDhcp(own, site, log);
-  const state: Running = {
+  const state: StartedState = {
     node: context.node,
     asked,
     missing,
-    starter: identify(process.pid),
+    starter: identityOf(process.pid),
     services,
     site,
     databaseHost: known?.databaseHost,
@@ -98,8 +98,8 @@ export async function prepareStart(
     tftp: false,
     listeners: [],
   };
-  running.remember(instance, state);
-  if (!known) forgetNotes(instance);
+  startedState.remember(instance, state);
+  if (!known) clearDiagnoses(instance);
   await takeOverUnits(ownedUnits(services), deadline);
   const retry = serviceContext(options, context);
   return {
@@ -107,7 +107,7 @@ export async function prepareStart(
     whyDatabaseWaits,
     context,
     retry,
-    roleState,
+    savedState,
     asked,
     /** The resource's state before any service was touched. */
     state,
@@ -130,13 +130,13 @@ export async function startServices(startup: Startup): Promise<boolean> {
   const others = plain.filter((service) => !bootServers.includes(service));
   const { bootServersUp, bootFiles } = startBootServers(bootServers, startup);
   const pending = restoreAll(others, startup);
-  const unconfigured = pending.then((names) => startAll(others.filter(needsNoXcatd), names, startup, bootFiles));
+  const unconfigured = pending.then((names) => startAll(others.filter(isNetworkService), names, startup, bootFiles));
   const results = await Promise.allSettled([
     bootServersUp,
     startWithoutNfs(state, asked, context),
     unconfigured,
     // It resets the previous node's connections, whose clients then find the web server up.
-    startup.roleState && bootFiles.then(() => startClientTracking(asked, context)),
+    startup.savedState && bootFiles.then(() => startClientTracking(asked, context)),
     hasXcatd(startup) ? startXcatdAndConsoles(pending, startup) : undefined,
   ]);
   for (const result of results) if (result.status === 'rejected') throw result.reason;
@@ -145,9 +145,9 @@ export async function startServices(startup: Startup): Promise<boolean> {
 }
 
 /** Last, because DNS and DHCP must not wait for a restart of the time service. The node keeps the time without it. */
-async function followTimeConfig({ state, roleState, context: { log } }: Startup): Promise<void> {
-  if (!roleState || !serviceNamesOf(state.services).includes('ntp')) return;
-  await restoreTimeConfig(roleState, log).catch((error: unknown) =>
+async function followTimeConfig({ state, savedState, context: { log } }: Startup): Promise<void> {
+  if (!savedState || !serviceNamesOf(state.services).includes('ntp')) return;
+  await restoreTimeConfig(savedState, log).catch((error: unknown) =>
     log.warning(`the configuration of makentp was not installed: ${messageOf(error)}`),
   );
 }
@@ -167,7 +167,7 @@ function startBootServers(services: readonly NonXcatdService[], startup: Startup
  * Has xCAT generate the configurations that were not in the shared data. If that is not allowed, the services start on the existing ones.
  */
 export async function generateMissingConfig(startup: Startup, isConfigPending: boolean): Promise<void> {
-  const { options, context, retry, roleState } = startup;
+  const { options, context, retry, savedState } = startup;
   const { deadline, log, instance } = context;
   if (!hasXcatd(startup) && !(isConfigPending && xcatdIsUp(startup.site))) return;
   // Another resource may have just started xcatd, and not read its site table yet.
@@ -181,37 +181,37 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
     });
     return;
   }
-  if (roleState) {
-    const regeneratesDhcp = running.all().some((resource) => resource.pendingConfig?.includes('dhcpd'));
-    await adoptInterfaces(roleState, regeneratesDhcp, context).catch((error: unknown) =>
+  if (savedState) {
+    const regeneratesDhcp = startedState.all().some((resource) => resource.pendingConfig?.includes('dhcpd'));
+    await storeNicsInTables(savedState, regeneratesDhcp, context).catch((error: unknown) =>
       log.warning(`xCAT's tables may not name this node's interfaces: ${messageOf(error)}`),
     );
   }
-  const made = await generateConfigurations(site, roleState, retry);
+  const made = await generateConfigurations(site, savedState, retry);
   for (const [name, problem] of made) {
     if (problem === undefined) continue;
     // A service of the other resource is reported by that one's monitor.
-    const own = running.recall(instance)?.services.find((service) => service.name === name);
+    const own = startedState.recall(instance)?.services.find((service) => service.name === name);
     if (own) await giveUp(own, problem, startup);
     else log.warning(`continuing without ${name}`);
   }
-  if (roleState) await saveConsoleServer(roleState);
+  if (savedState) await saveConsoleServer(savedState);
   // Some of xCAT's commands enable what they start.
-  if (made.size > 0) await disableAtBoot(roleUnits(), deadline);
+  if (made.size > 0) await disableAtBoot(managedUnits(), deadline);
 }
 
 /** @throws Failure `services-failed` if a critical service did not come up. */
-export async function finishStart({ context, asked, state, failures, failed, roleState }: Startup): Promise<void> {
+export async function finishStart({ context, asked, state, failures, failed, savedState }: Startup): Promise<void> {
   // An upgrade may have enabled them since, as some of xCAT's commands do.
   await disableAtBoot(ownedUnitNames(state.services), context.deadline);
   const started = updateState(context.instance, () => ({ tftp: runsTftp() }));
-  if (started && roleState) {
+  if (started && savedState) {
     const site = cachedSite()?.site ?? started.site;
     const working = started.services.filter(({ name }) => !failed.has(name) && !started.pendingConfig?.includes(name));
     await Promise.all([
-      ...working.map((service) => recordWorking(service, site, roleState)),
+      ...working.map((service) => recordStartedOk(service, site, savedState)),
       ...started.services.map(
-        ({ name }) => catalogue[name].generator && noteKeptEdits(name, roleState, context.instance),
+        ({ name }) => catalogue[name].generator && reportEditBackups(name, savedState, context.instance),
       ),
     ]).catch((error: unknown) => context.log.warning(`the accepted configuration was not saved: ${messageOf(error)}`));
   }
@@ -236,14 +236,14 @@ async function currentSite(saved: SiteTable, context: ActionContext): Promise<Si
  */
 async function restoreAll(
   services: readonly NonXcatdService[],
-  { options, context, roleState, state }: Startup,
+  { options, context, savedState, state }: Startup,
 ): Promise<readonly ServiceName[]> {
   const { deadline, log, instance } = context;
   await Promise.all(services.map((service) => stopConflictingUnits(service, deadline)));
   const idle = services.filter(({ units }) => units.every((unit) => unitProcesses(unit).length === 0));
   const generated = (those: readonly NonXcatdService[]) =>
     serviceNamesOf(those).filter((name) => catalogue[name].generator !== undefined);
-  const unfit = roleState ? await restoreServiceData(instance, idle, state.site, roleState, log) : generated(idle);
+  const unfit = savedState ? await restoreServiceData(instance, idle, state.site, savedState, log) : generated(idle);
   const pendingConfig = { never: [], auto: unfit, always: generated(services) }[options.regenerate];
   updateState(instance, () => ({ pendingConfig }));
   return pendingConfig;
@@ -274,7 +274,7 @@ async function startAll(
 
 /** Starts a service, and records the result. If it has no configuration or zone left to start on, xCAT is to generate one. */
 async function startOne(service: NonXcatdService, startup: Startup): Promise<'lost' | undefined> {
-  const { options, context, retry, roleState, state, site } = startup;
+  const { options, context, retry, savedState, state, site } = startup;
   const { instance, deadline } = context;
   const { name } = service;
   const start = () =>
@@ -283,7 +283,7 @@ async function startOne(service: NonXcatdService, startup: Startup): Promise<'lo
     recordStarted(
       instance,
       name,
-      await (name === 'nfs' ? takeOverNfs(service, state, roleState, context, start) : start()),
+      await (name === 'nfs' ? takeOverNfs(service, state, savedState, context, start) : start()),
     );
   } catch (error) {
     const current = await readConfiguration(service, site, deadline).catch(() => undefined);
@@ -303,33 +303,33 @@ async function giveUp(service: ServiceInstance, error: unknown, startup: Startup
   failed.add(service.name);
   if (!options.critical.includes(service.name))
     context.log.warning(`${service.name} is not critical: continuing without it`);
-  else if (!(await excuseFailure(service, error, startup))) failures.push(messageOf(error));
+  else if (!(await tolerateFailedStart(service, error, startup))) failures.push(messageOf(error));
 }
 
 /** Whether xcatd may keep running although it refuses root's requests. It still serves the compute nodes then. */
 async function excuseRefusal(refusal: Failure, startup: Startup): Promise<boolean> {
   const xcatd = { name: 'xcatd', units: unitsOf('xcatd') } as const;
-  const fault = await sharedFault(xcatd, refusal, startup.site, startup.roleState);
-  const isExcused = await excuseFailure(xcatd, fault ?? refusal, startup);
+  const fault = await sharedFault(xcatd, refusal, startup.site, startup.savedState);
+  const isExcused = await tolerateFailedStart(xcatd, fault ?? refusal, startup);
   if (isExcused) startup.failed.add('xcatd');
   return isExcused;
 }
 
 /** Starts xcatd on the expected data, restores names and keys, and starts the console server. */
 async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, startup: Startup): Promise<void> {
-  const { options, context, retry, roleState, state } = startup;
+  const { options, context, retry, savedState, state } = startup;
   const { deadline, log, instance } = context;
-  if (roleState) {
+  if (savedState) {
     await installFlushHook().catch((error: unknown) =>
       log.warning(`a power cut may lose the results of xCAT's last commands: ${messageOf(error)}`),
     );
   }
   const warnings: string[] = [];
-  const keys = roleState && restoreOrWarn("root's ssh key", restoreRootKeys(roleState, log), warnings);
+  const keys = savedState && restoreOrWarn("root's ssh key", restoreRootKeys(savedState, log), warnings);
   // The console server only needs a running xcatd, so it does not wait for the queries that follow, which take a second.
   let consoles: Promise<unknown> | undefined;
   const startConsoles = () => {
-    const servers = state.services.filter(isNonXcatd).filter((service) => !needsNoXcatd(service));
+    const servers = state.services.filter(isNonXcatd).filter((service) => !isNetworkService(service));
     consoles ??= pending.then((names) => startAll(servers, names, startup));
     consoles.catch(() => undefined);
   };
@@ -343,14 +343,14 @@ async function startXcatdAndConsoles(pending: Promise<readonly ServiceName[]>, s
   ]);
   const { site, hasWrongMaster } = await cacheSiteTable(told, context);
   updateState(instance, () => ({ databaseHost }));
-  if (roleState) await saveSite(site, roleState);
+  if (savedState) await saveSite(site, savedState);
   await updateTftp(site, deadline).catch((error: unknown) => log.warning(messageOf(error)));
   const makehosts = hasWrongMaster || startup.failed.has('xcatd') ? 'never' : options.regenerate;
-  const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, roleState, deadline);
+  const names = restoreHostsEntries(site, makehosts, state.hostsRestored === true, savedState, deadline);
   const [hostsRestored] = await Promise.all([restoreOrWarn('names in /etc/hosts', names, warnings), consoles]);
   updateState(instance, ({ restoreWarnings = [] }) => ({
     hostsRestored,
     restoreWarnings: [...warnings, ...restoreWarnings],
   }));
-  if (roleState) await watchForChanges(site, deadline);
+  if (savedState) await watchForChanges(site, deadline);
 }

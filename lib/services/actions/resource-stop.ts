@@ -4,54 +4,54 @@ import { stopTrigger } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { openRoleState, type RoleState } from '../../role-state/role-state';
+import { openSavedState, type SavedState } from '../../role-state/role-state';
 import { saveHostsEntries } from '../../role-state/saved-hosts';
-import { holdClients } from '../../vip/packet-rules';
+import { dropPortRefusals } from '../../vip/packet-rules';
 import { vipState } from '../../vip/state';
-import { attachedSet, sharedStorageAnswers } from '../../xcat/attached';
+import { isStorageResponsive, usedDataSet } from '../../xcat/attached';
 import { isSetUp } from '../../xcat/records/local-set';
 import { conflictingUnits, type ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
-import { detachServiceData, notUsedBy, saveServiceDirectories } from '../data/directories';
-import { roleFiles, saveRoleFiles } from '../data/role-files';
+import { detachServiceData, pathsNotUsedBy, saveServiceDirectories } from '../data/directories';
+import { savedFiles, saveStateFiles } from '../data/role-files';
 import { saveTrigger } from '../data/save-state';
-import { forgetNotes } from '../faults/notes';
+import { clearDiagnoses } from '../faults/notes';
 import { keepDisabled } from '../monitor/upkeep';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
-import { lastRecorded } from '../required/reports';
-import { forgetSite, type Running, recallRunning, running, updateState } from '../running';
+import { lastReported } from '../required/reports';
+import { forgetSite, readStartedServices, type StartedState, startedState, updateState } from '../running';
 import {
-  requestedForAction,
   type ServiceInstance,
   type ServiceOptions,
   serviceNamesOf,
+  servicesForAction,
   servicesToStop,
 } from '../selection';
 import { requestsText, runningRequests } from '../xcatd/requests';
-import { restartedMeanwhile, stopService, stopWith } from './stop-service';
+import { runStopWithRetries, servicesRunningAgain, stopService } from './stop-service';
 import { serviceContext } from './with-retries';
 
 // The steps of a stop of xcat-services. stop-service.ts has the stop of a single service.
 
 type Shutdown = Awaited<ReturnType<typeof prepareStop>>;
 
-/** Saves the role state for the next node while xcatd still runs, and finds out what has to be stopped. */
+/** Saves the saved state for the next node while xcatd still runs, and finds out what has to be stopped. */
 export async function prepareStop(options: ServiceOptions, context: ActionContext) {
   const { deadline, log, instance } = context;
   // A process that waits for dead storage does not end by itself.
-  const [storageAnswers] = await Promise.all([sharedStorageAnswers(), holdClients(vipState.all(), context)]);
+  const [storageAnswers] = await Promise.all([isStorageResponsive(), dropPortRefusals(vipState.all(), context)]);
   const retry = { ...serviceContext(options, context), hurried: !storageAnswers };
-  const state = recallRunning(instance);
+  const state = readStartedServices(instance);
   if (serviceNamesOf(state?.services ?? []).includes('xcatd')) await stopTrigger(saveTrigger, deadline);
   // On slow storage, saving must leave time for stopping.
   const saving = deadline.reserving(Math.min(90_000, deadline.remaining() / 3));
-  const roleState = storageAnswers ? await openRoleState(context.node, saving).catch(() => undefined) : undefined;
-  if (state?.hostsRestored) await saveBeforeStop(state, roleState, log);
-  await saveExportsBeforeStop(roleState, { ...context, deadline: saving });
-  running.leave(instance);
+  const savedState = storageAnswers ? await openSavedState(context.node, saving).catch(() => undefined) : undefined;
+  if (state?.hostsRestored) await saveBeforeStop(state, savedState, log);
+  await saveExportsBeforeStop(savedState, { ...context, deadline: saving });
+  startedState.leave(instance);
   const started = state?.services ?? [];
-  const ofOtherResources = running.all().flatMap((other) => other.services);
-  const asked = requestedForAction(options, context, state?.asked);
+  const ofOtherResources = startedState.all().flatMap((other) => other.services);
+  const asked = servicesForAction(options, context, state?.asked);
   const services = servicesToStop(asked, started, ofOtherResources);
   // The services to stop that this resource started and that still have processes.
   const active = started.filter(
@@ -60,14 +60,18 @@ export async function prepareStop(options: ServiceOptions, context: ActionContex
   );
   const xcatd = services.filter(({ name }) => name === 'xcatd');
   const others = services.filter(({ name }) => name !== 'xcatd');
-  return { context, retry, state, roleState, storageAnswers, asked, xcatd, others, active };
+  return { context, retry, state, savedState, storageAnswers, asked, xcatd, others, active };
 }
 
 /** The stop goes on where this fails. */
-async function saveBeforeStop({ site, services }: Running, roleState: RoleState | undefined, log: Log): Promise<void> {
+async function saveBeforeStop(
+  { site, services }: StartedState,
+  savedState: SavedState | undefined,
+  log: Log,
+): Promise<void> {
   try {
-    if (!roleState) throw new Error('the shared directory does not respond, or this node no longer owns it');
-    await saveRoleFiles('stopping', { site, services: serviceNamesOf(services), roleState });
+    if (!savedState) throw new Error('the shared directory does not respond, or this node no longer owns it');
+    await saveStateFiles('stopping', { site, services: serviceNamesOf(services), savedState });
   } catch (error) {
     log.warning(`the state of the management node was not saved for the next node: ${messageOf(error)}`);
   }
@@ -75,11 +79,11 @@ async function saveBeforeStop({ site, services }: Running, roleState: RoleState 
 
 /** Stops the services; all of them, even if one does not stop. @throws Failure `services-stay`. */
 export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Promise<boolean>): Promise<void> {
-  const { context, retry, state, roleState, storageAnswers, asked, xcatd, others } = shutdown;
+  const { context, retry, state, savedState, storageAnswers, asked, xcatd, others } = shutdown;
   const stopAll = async (services: readonly ServiceInstance[], how = retry) => {
     const stopOne = (one: ServiceInstance) =>
       one.name === 'nfs'
-        ? stopWith('nfs', () => handOverNfs(one, state, roleState, context), how)
+        ? runStopWithRetries('nfs', () => handOverNfs(one, state, savedState, context), how)
         : stopService(one, how);
     const results = await Promise.allSettled(services.map(stopOne));
     return results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
@@ -100,35 +104,35 @@ export async function stopServices(shutdown: Shutdown, isDatabaseLost: () => Pro
     return stopAll(xcatd, { ...retry, hurried });
   };
   const failures = (await Promise.all([stopOthers(), stopXcatd()])).flat();
-  if (failures.length === 0) failures.push(...(await stopAll(await restartedMeanwhile(others, retry.deadline))));
+  if (failures.length === 0) failures.push(...(await stopAll(await servicesRunningAgain(others, retry.deadline))));
   // A failed stop makes the cluster fence the node.
   if (failures.length > 0) throw new Failure('services-stay', failures.join('; '));
 }
 
 /** Saves and detaches the services' data, and gives the node its own names and keys back. @throws Failure `path-busy`. */
 export async function finishStop(shutdown: Shutdown): Promise<void> {
-  const { context, state, roleState, storageAnswers, xcatd, others, active } = shutdown;
+  const { context, state, savedState, storageAnswers, xcatd, others, active } = shutdown;
   const { deadline, log, instance } = context;
   const warn = (error: unknown) => log.warning(`not everything was cleaned up: ${messageOf(error)}`);
   const { attachedDirectories: attached = [], idle = [] } = state ?? {};
-  const servesTime = ({ services }: Running) => serviceNamesOf(services).includes('ntp');
+  const servesTime = ({ services }: StartedState) => serviceNamesOf(services).includes('ntp');
   const restoreOwnFiles = async (service: ServiceName, savedHosts?: readonly string[]) => {
-    for (const { restoreOwn } of roleFiles)
+    for (const { restoreOwn } of savedFiles)
       if (restoreOwn?.after === service) await restoreOwn.run({ deadline, log, savedHosts }).catch(warn);
   };
   // xcatd lets a running makehosts finish.
   const savedLines =
-    roleState && state?.hostsRestored ? await saveHostsEntries(state.site, roleState).catch(warn) : undefined;
-  if (roleState && state) {
+    savedState && state?.hostsRestored ? await saveHostsEntries(state.site, savedState).catch(warn) : undefined;
+  if (savedState && state) {
     // The time service is never stopped, so it is not among the active ones.
     const services = [...serviceNamesOf(active), ...idle, ...(servesTime(state) ? (['ntp'] as const) : [])];
-    await saveRoleFiles('stopped', { site: state.site, services, roleState }).catch(warn);
-    await saveServiceDirectories(active, attached, roleState).catch(warn);
+    await saveStateFiles('stopped', { site: state.site, services, savedState }).catch(warn);
+    await saveServiceDirectories(active, attached, savedState).catch(warn);
   }
-  if (!running.all().some(servesTime)) await restoreOwnFiles('ntp');
+  if (!startedState.all().some(servesTime)) await restoreOwnFiles('ntp');
   // xcat-network may have taken over services that this resource started.
-  const staying = running.all().flatMap(({ services }) => services);
-  await detachServiceData(others, notUsedBy(staying, attached), attachedSet()?.directory, deadline, log);
+  const staying = startedState.all().flatMap(({ services }) => services);
+  await detachServiceData(others, pathsNotUsedBy(staying, attached), usedDataSet()?.directory, deadline, log);
   // Disabling reloads systemd, which can hang on dead storage (see releaseUnits).
   if (state && storageAnswers) await keepDisabled(state.services, deadline.within(15_000), log);
   // Where xcatha-setup has run, the cluster keeps the units: a reload of systemd would slow down each takeover.
@@ -141,13 +145,13 @@ export async function finishStop(shutdown: Shutdown): Promise<void> {
     forgetSite();
     await restoreOwnFiles('xcatd', savedLines ?? undefined);
   }
-  forgetNotes(instance);
-  lastRecorded.forget(instance);
-  running.forget(instance);
+  clearDiagnoses(instance);
+  lastReported.forget(instance);
+  startedState.forget(instance);
 }
 
 /** A stop that is repeated must not save the node's own names and keys, which are about to return. Throws system errors. */
 async function endSaving(instance: string): Promise<void> {
   updateState(instance, () => ({ hostsRestored: false }));
-  running.leave(instance);
+  startedState.leave(instance);
 }

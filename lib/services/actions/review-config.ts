@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { uptimeSeconds } from '../../host/clock';
 import { errorLine } from '../../host/programs/error-line';
-import { openFiles, processStartTime, stillRuns } from '../../host/programs/processes';
+import { isAlive, openFiles, processStartTime } from '../../host/programs/processes';
 import { type RunOptions, run } from '../../host/programs/run';
 import { unitName } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -9,23 +9,23 @@ import type { ActionContext } from '../../ocf/agent';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { messageOf, type Problem } from '../../ocf/failure';
-import { openRoleState, type RoleState } from '../../role-state/role-state';
+import { openSavedState, type SavedState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
-import { askService, catalogue } from '../catalogue';
+import { catalogue, sendHealthRequest } from '../catalogue';
 import { makednsMark } from '../dns/main-files';
-import { readAccepted, saveAccepted } from '../faults/accepted-config';
+import { readAcceptedConfig, saveAcceptedConfig } from '../faults/accepted-config';
 import {
+  type ConfigReview,
   type Configuration,
   checkFiles,
   isBeingConfigured,
-  type Review,
   readConfiguration,
   zoneError,
 } from '../faults/configuration';
-import { notesOf, type ServiceNotes } from '../faults/notes';
+import { type CachedDiagnosis, diagnosesOf } from '../faults/notes';
 import { clearFailedStarts, rejectedZone } from '../faults/shared-fault';
 import { portProblem } from '../monitor/processes';
-import { latestSite, recallRunning, running } from '../running';
+import { latestSite, readStartedServices, startedState } from '../running';
 import type { ServiceInstance } from '../selection';
 
 // Looks at the configuration of a service that works: a good one is saved for a takeover, and a bad edit is reported before a start
@@ -40,28 +40,33 @@ const partialZones: Problem = {
 };
 
 /** Records that a service has started, and on which configuration. @throws Failure `storage-*`. */
-export async function recordWorking(service: ServiceInstance, site: SiteTable, roleState: RoleState): Promise<void> {
-  await clearFailedStarts(service.name, roleState);
-  const current = await readConfiguration(service, site, roleState.deadline);
+export async function recordStartedOk(
+  service: ServiceInstance,
+  site: SiteTable,
+  savedState: SavedState,
+): Promise<void> {
+  await clearFailedStarts(service.name, savedState);
+  const current = await readConfiguration(service, site, savedState.deadline);
   if (!current) return;
-  const isKnown = (await readAccepted(service, roleState))?.digest === current.digest;
+  const isKnown = (await readAcceptedConfig(service, savedState))?.digest === current.digest;
   // The server may have been running before the last edit.
-  if (isKnown || typeof (await checkFiles(current, roleState.deadline)) === 'string')
-    await saveAccepted(service, current, roleState);
+  if (isKnown || typeof (await checkFiles(current, savedState.deadline)) === 'string')
+    await saveAcceptedConfig(service, current, savedState);
 }
 
 /** The ExecStartPost of a service's unit, for a start by an administrator or by xCAT. @throws Failure `storage-*`. */
-export async function afterUnitStart(unit: string): Promise<void> {
+export async function execStartPostHook(unit: string): Promise<void> {
   const deadline = Deadline.in(hookLimitMs);
-  for (const state of running.resources().flatMap((resource) => recallRunning(resource) ?? [])) {
+  for (const state of startedState.resources().flatMap((resource) => readStartedServices(resource) ?? [])) {
     const service = state.services.find(({ units }) => units[0] === unit);
     // The resource's start does this last, when no client is waiting.
-    if (!service || (state.starter && stillRuns(state.starter))) continue;
+    if (!service || (state.starter && isAlive(state.starter))) continue;
     const site = latestSite(state);
     if (!(await waitUntil(() => !portProblem(service, site), deadline.within(servingMs)))) return;
-    const problem = await askService(service.name, site, deadline, servingMs);
-    const roleState = await openRoleState(state.node, deadline);
-    if (roleState && (!problem || exitReasons[problem.id].onlyDegrades)) await recordWorking(service, site, roleState);
+    const problem = await sendHealthRequest(service.name, site, deadline, servingMs);
+    const savedState = await openSavedState(state.node, deadline);
+    if (savedState && (!problem || exitReasons[problem.id].onlyDegrades))
+      await recordStartedOk(service, site, savedState);
   }
 }
 
@@ -70,17 +75,17 @@ export async function reviewConfiguration(
   service: ServiceInstance,
   site: SiteTable,
   { instance, node, deadline, log }: ActionContext,
-): Promise<Review | undefined> {
+): Promise<ConfigReview | undefined> {
   const { name } = service;
   try {
     const current = await readConfiguration(service, site, deadline);
-    const { reviewed, refusal } = notesOf(instance)[name] ?? {};
+    const { reviewed, refusal } = diagnosesOf(instance)[name] ?? {};
     if (!current || reviewed === current.digest + current.zoneDigest || isBeingConfigured(name)) return {};
     const { isSound, isLoaded, ...review } = await examine(service, current, deadline, refusal);
     // A checker that ran out of time has not accepted anything.
     if (review.objection?.id === 'config-invalid' || deadline.passed()) return review;
-    const roleState = await openRoleState(node, deadline);
-    const former = roleState && (await readAccepted(service, roleState));
+    const savedState = await openSavedState(node, deadline);
+    const former = savedState && (await readAcceptedConfig(service, savedState));
     // No hook notices a reload. named reloads without a zone that it cannot read, but may not start without it.
     const isAccepted = former
       ? former.digest === current.digest || (isLoaded && !review.objection)
@@ -93,11 +98,11 @@ export async function reviewConfiguration(
 }
 
 /** For `status` and `check`: what the service would reject at its next start. Changes nothing, and never throws. */
-export async function pendingRejection(
+export async function pendingConfigRejection(
   service: ServiceInstance,
   site: SiteTable,
   deadline: Deadline,
-  refusal?: ServiceNotes['refusal'],
+  refusal?: CachedDiagnosis['refusal'],
 ): Promise<Problem | undefined> {
   const current = await readConfiguration(service, site, deadline).catch(() => undefined);
   return current && (await examine(service, current, deadline, refusal)).objection;
@@ -108,8 +113,8 @@ async function examine(
   service: ServiceInstance,
   current: Configuration,
   deadline: Deadline,
-  earlier: ServiceNotes['refusal'],
-): Promise<Review & { readonly isSound: boolean; readonly isLoaded: boolean }> {
+  earlier: CachedDiagnosis['refusal'],
+): Promise<ConfigReview & { readonly isSound: boolean; readonly isLoaded: boolean }> {
   const { name } = service;
   const { changedAt } = current;
   if (catalogue[name].idleReason?.()) return { isSound: true, isLoaded: true };

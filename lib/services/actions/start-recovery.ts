@@ -3,21 +3,27 @@ import { bootId } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf, succeeds } from '../../ocf/failure';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue } from '../catalogue';
 import { runOnStorage } from '../data/directories';
 import {
-  adaptedFiles,
+  acceptedFilesForNode,
+  backUpEdits,
   installFiles,
-  keepEdits,
-  readAccepted,
-  readKeptEdits,
-  saveKeptEdits,
+  readAcceptedConfig,
+  readEditBackups,
+  saveEditBackups,
 } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
-import { note } from '../faults/notes';
-import { failedNodes, failureEverywhere, mayBeShared, recordFailedStart, sharedFault } from '../faults/shared-fault';
+import { cacheDiagnosis } from '../faults/notes';
+import {
+  failedNodes,
+  failureOnAllNodes,
+  mayFailOnBothNodes,
+  recordFailedStart,
+  sharedFault,
+} from '../faults/shared-fault';
 import { recordStarted } from '../running';
 import type { ServiceInstance } from '../selection';
 import { type NonXcatdService, startService } from './start-service';
@@ -28,7 +34,7 @@ import type { ServiceContext } from './with-retries';
 export interface StartConditions {
   readonly context: ActionContext;
   readonly retry: ServiceContext;
-  readonly roleState: RoleState | undefined;
+  readonly savedState: SavedState | undefined;
   /** The latest site settings that were known at the beginning. */
   readonly site: SiteTable;
 }
@@ -41,10 +47,10 @@ export async function startOrFallBack(
   service: NonXcatdService,
   conditions: StartConditions,
 ): Promise<ServiceInstance | undefined> {
-  const { retry, roleState, site, context } = conditions;
+  const { retry, savedState, site, context } = conditions;
   let fault: Failure | undefined;
   const isFutile = async (error: unknown) => {
-    fault = error instanceof Failure ? await sharedFault(service, error, site, roleState) : undefined;
+    fault = error instanceof Failure ? await sharedFault(service, error, site, savedState) : undefined;
     return fault !== undefined;
   };
   try {
@@ -71,56 +77,57 @@ export async function startOrFallBack(
 async function startOnAccepted(
   service: NonXcatdService,
   cause: string,
-  { retry, roleState, site, context }: StartConditions,
+  { retry, savedState, site, context }: StartConditions,
 ): Promise<ServiceInstance | undefined> {
   const { name, units } = service;
   const { deadline, log, node } = context;
-  const accepted = roleState && (await readAccepted(service, roleState));
+  const accepted = savedState && (await readAcceptedConfig(service, savedState));
   const current = accepted && (await readConfiguration(service, site, deadline));
-  if (!roleState || !accepted || !current || current.digest === accepted.digest) return undefined;
-  const isTakeover = accepted.boot !== bootId() || (await failedNodes(name, roleState)).some((other) => other !== node);
+  if (!savedState || !accepted || !current || current.digest === accepted.digest) return undefined;
+  const isTakeover =
+    accepted.boot !== bootId() || (await failedNodes(name, savedState)).some((other) => other !== node);
   if (!isTakeover && !current.isLost) return undefined;
 
-  const files = await adaptedFiles(service, accepted, site, roleState);
-  const { kept, edits } = await keepEdits(service, files, roleState);
+  const files = await acceptedFilesForNode(service, accepted, site, savedState);
+  const { kept, edits } = await backUpEdits(service, files, savedState);
   const paths = Object.keys(edits);
   const fallback = `${name} runs on its last accepted configuration: ${cause.replace(`${name} is down: `, '')}`;
   const message = `${fallback}; the edit is kept in ${kept}; delete that to end this notice`;
   log.warning(`trying the last configuration that ${name} accepted; edited files are kept in ${kept}`);
-  const earlier = await readKeptEdits(name, roleState);
+  const earlier = await readEditBackups(name, savedState);
   try {
-    await saveKeptEdits(name, [...earlier, { message, kept, paths }], roleState);
+    await saveEditBackups(name, [...earlier, { message, kept, paths }], savedState);
     await resetUnits(units, deadline);
-    await installFiles(service, files, roleState);
+    await installFiles(service, files, savedState);
     const started = await startService(service, site, 'asItIs', { ...retry, retries: 1 });
     log.warning(paths.length > 0 ? message : fallback);
     return started;
   } catch (error) {
-    await installFiles(service, edits, roleState);
-    await runOnStorage(roleState.storage, ['/bin/rm', '-rf', '--', kept]);
+    await installFiles(service, edits, savedState);
+    await runOnStorage(savedState.storage, ['/bin/rm', '-rf', '--', kept]);
     throw error;
   }
 }
 
 /** Records a failed start. Returns whether the resource may start all the same, because a failover would not help. Throws system errors. */
-export async function excuseFailure(
+export async function tolerateFailedStart(
   service: ServiceInstance,
   error: unknown,
-  { roleState, context }: StartConditions,
+  { savedState, context }: StartConditions,
 ): Promise<boolean> {
   const { instance, node, deadline, log } = context;
-  if (!(error instanceof Failure) || !roleState) return false;
+  if (!(error instanceof Failure) || !savedState) return false;
   let fault = exitReasons[error.id].cause === 'shared data' ? error : undefined;
-  if (!fault && mayBeShared(service, error)) {
-    if (node) await succeeds(recordFailedStart(service.name, node, roleState));
-    fault = await failureEverywhere(service, error, roleState).catch(() => undefined);
+  if (!fault && mayFailOnBothNodes(service, error)) {
+    if (node) await succeeds(recordFailedStart(service.name, node, savedState));
+    fault = await failureOnAllNodes(service, error, savedState).catch(() => undefined);
   }
   if (!fault) return false;
   const { id, message } = fault;
   log.warning(`continuing, because a failover would not help: ${message}`);
-  note(instance, service.name, { failedAtStart: true });
+  cacheDiagnosis(instance, service.name, { failedAtStart: true });
   if (service.name === 'xcatd') {
-    note(instance, service.name, { unanswered: { id, message } });
+    cacheDiagnosis(instance, service.name, { unanswered: { id, message } });
     return true;
   }
   await endRestartLoop(service.units, deadline);
@@ -128,6 +135,6 @@ export async function excuseFailure(
   const companions = catalogue[service.name].companionUnits?.() ?? [];
   const units = service.units.filter((unit, index) => index === 0 || companions.includes(unit));
   recordStarted(instance, service.name, { ...service, units });
-  note(instance, service.name, { down: { id, message } });
+  cacheDiagnosis(instance, service.name, { down: { id, message } });
   return true;
 }

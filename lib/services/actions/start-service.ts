@@ -1,14 +1,14 @@
 import { unitError } from '../../host/programs/unit-log';
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { restartUnit, startUnit, stopUnit, waitWhileHeldUp } from '../../host/programs/units';
+import { restartUnit, startUnit, stopUnit, waitWhileUnitIsBusy } from '../../host/programs/units';
 import { recallDelegations } from '../../host/storage/delegations';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { predatesSharedData } from '../../xcat/attached';
-import { make, type SiteTable } from '../../xcat/client';
-import { askService, belongsToRole, catalogue, conflictingUnits, type ServiceName } from '../catalogue';
+import { startedBeforeAttach } from '../../xcat/attached';
+import { runMakeCommand, type SiteTable } from '../../xcat/client';
+import { catalogue, conflictingUnits, isClusterManaged, type ServiceName, sendHealthRequest } from '../catalogue';
 import { portProblem } from '../monitor/processes';
 import type { ServiceInstance } from '../selection';
 import type { ConfigGenerator, Service } from '../service';
@@ -46,7 +46,7 @@ export async function startService(
     const began = Date.now();
     const start = () => bringUp(service, site, basis, deadline);
     try {
-      return await startDuringRecall(start, catalogue[service.name], site, deadline, context.log);
+      return await startDuringNfsRecall(start, catalogue[service.name], site, deadline, context.log);
     } catch (error) {
       await addDaemonError(error, service.units[0] ?? '', began, deadline);
       throw error;
@@ -63,7 +63,7 @@ export async function startService(
  * serves at once; one that fails during the recall is started again afterwards. Returns only after the recall, so that no monitor finds the
  * service blocked.
  */
-export async function startDuringRecall<T>(
+export async function startDuringNfsRecall<T>(
   start: () => Promise<T>,
   { data, dataAt }: Pick<Service, 'data' | 'dataAt'>,
   site: SiteTable,
@@ -137,10 +137,10 @@ async function bringUp(
     for (const other of companionUnits?.() ?? []) if (service.units.includes(other)) await startUnit(other, deadline);
   if (unitProcesses(unit).length === 0) await startUnit(unit, deadline);
   // A service that ran before the virtual address was added may not listen on it.
-  else if (!generator && !inKernel && (await askService(service.name, site, deadline, answerLimitMs))) {
+  else if (!generator && !inKernel && (await sendHealthRequest(service.name, site, deadline, answerLimitMs))) {
     await restartUnit(unit, deadline);
   }
-  for (const command of generator?.after ?? []) await make(command, deadline);
+  for (const command of generator?.after ?? []) await runMakeCommand(command, deadline);
   await afterStart?.(deadline, site);
   await requireServing(service, site, deadline);
   return undefined;
@@ -151,7 +151,7 @@ async function configure(generator: ConfigGenerator, site: SiteTable, deadline: 
   const reason = generator.impossibleReason?.(site);
   if (reason) return reason;
   try {
-    for (const command of generator.before) await make(command, deadline);
+    for (const command of generator.before) await runMakeCommand(command, deadline);
     return undefined;
   } catch (error) {
     if (generator.idleMessage?.test(messageOf(error))) return 'no node has a console';
@@ -167,16 +167,16 @@ export async function stopConflictingUnits(service: NonXcatdService, deadline: D
 
 /** Returns the units that were started before the shared data was attached, and so use this node's local data. */
 function unitsOnLocalData({ name, units }: NonXcatdService): readonly string[] {
-  if (!belongsToRole(name) || catalogue[name].inKernel) return [];
-  return units.filter((unit) => unitProcesses(unit).some(predatesSharedData));
+  if (!isClusterManaged(name) || catalogue[name].inKernel) return [];
+  return units.filter((unit) => unitProcesses(unit).some(startedBeforeAttach));
 }
 
 async function requireServing(service: NonXcatdService, site: SiteTable, deadline: Deadline): Promise<void> {
   const isListening = () => portProblem(service, site) === undefined;
   await waitUntil(isListening, deadline.within(visibleLimitMs), 50);
-  await waitWhileHeldUp(service.units[0] ?? '', isListening, visibleLimitMs, deadline);
+  await waitWhileUnitIsBusy(service.units[0] ?? '', isListening, visibleLimitMs, deadline);
   const answerProblem = async () => {
-    const problem = await askService(service.name, site, deadline);
+    const problem = await sendHealthRequest(service.name, site, deadline);
     return problem && !exitReasons[problem.id].onlyDegrades ? problem : undefined;
   };
   const found = portProblem(service, site) ?? catalogue[service.name].problem?.() ?? (await answerProblem());

@@ -2,15 +2,15 @@ import { listeningPorts } from '../../host/network/ports';
 import { killProcess } from '../../host/programs/processes';
 import { recentLines } from '../../host/programs/unit-log';
 import { startUnit, stopUnit } from '../../host/programs/units';
-import { endStandstill, stallTimeoutMs } from '../../host/standstill';
+import { clearStall, stallTimeoutMs } from '../../host/standstill';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, Failure, type Problem } from '../../ocf/failure';
-import { predatesSharedData } from '../../xcat/attached';
+import { startedBeforeAttach } from '../../xcat/attached';
 import { parseCfgloc, readCfgloc } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, readTableFile, type SiteTable, siteOf } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
 import { databaseProblem } from '../xcatd/answers';
-import { holderText, orphanedTftp, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
+import { orphanedTftp, portOwnerText, xcatdProblem, xcatdProcesses, xcatdStopTimeoutMs } from '../xcatd/service';
 import { wakeSuspended } from './stop-service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
@@ -55,7 +55,7 @@ async function tryStart(
   const there = xcatdProcesses();
   if (there.length === 0) requireFreePorts(saved);
   // An incomplete xcatd, or one that works on this node's own data, is stopped first.
-  else if (xcatdProblem(saved, false) || there.some(predatesSharedData)) {
+  else if (xcatdProblem(saved, false) || there.some(startedBeforeAttach)) {
     await stopUnit(xcatdUnit, deadline, xcatdStopTimeoutMs);
   }
   // A failed try needs time to stop xcatd, and to give its reason.
@@ -66,7 +66,7 @@ async function tryStart(
     const why = await whyDatabaseWaits();
     if (why?.id === 'db-locked' && !lock) log.warning(`the start of xcatd is delayed: ${why.message}`);
     lock = why?.id === 'db-locked' ? new Failure(why.id, why.message) : undefined;
-    if (lock) endStandstill('xcatd');
+    if (lock) clearStall('xcatd');
   };
   const lookout = setInterval(lookForLock, Math.min(10_000, stallTimeoutMs() / 2));
   try {
@@ -138,7 +138,7 @@ function requireFreePorts({ xcatdPort, installPort }: SiteTable): void {
   const listening = listeningPorts();
   for (const port of [xcatdPort, installPort]) {
     if (!listening.has('tcp', port)) continue;
-    const holder = holderText('tcp', port) ?? 'another program';
+    const holder = portOwnerText('tcp', port) ?? 'another program';
     throw new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
   }
 }

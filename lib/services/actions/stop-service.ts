@@ -1,17 +1,17 @@
 import { isSuspended, killProcess } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { killUnit, notStoppedUnits, stopUnit } from '../../host/programs/units';
-import { endStandstill, hasStalled } from '../../host/standstill';
+import { clearStall, hasStalled } from '../../host/standstill';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import { xcatdUnit } from '../../xcat/layout';
-import { localSet } from '../../xcat/records/local-set';
+import { localSetId } from '../../xcat/records/local-set';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
-import { xcatdConsoleRequests, xcatdProcesses, xcatdWaitingToEnd } from '../xcatd/service';
+import { idleExitingXcatdPids, xcatdConsoleRequests, xcatdProcesses } from '../xcatd/service';
 import { runWithRetries, type ServiceContext } from './with-retries';
 
 /** How long a unit may take to stop before it is killed, unless the disk or the processor holds it up, ms. */
@@ -38,13 +38,13 @@ export function stopService({ name, units }: ServiceInstance, context: ServiceCo
       await (name === 'xcatd' ? speedUpXcatd(isStopped) : isStopped);
     }
     if (name === 'xcatd') await endStrayXcatd(deadline);
-    endStandstill(name);
+    clearStall(name);
   };
-  return stopWith(name, work, context);
+  return runStopWithRetries(name, work, context);
 }
 
 /** A hurried stop is tried only once: a process that survives SIGKILL waits in the kernel. Throws what `work` throws. */
-export function stopWith(name: string, work: (deadline: Deadline) => Promise<void>, context: ServiceContext) {
+export function runStopWithRetries(name: string, work: (deadline: Deadline) => Promise<void>, context: ServiceContext) {
   return runWithRetries('stop', name, work, context.hurried ? { ...context, retries: 1 } : context);
 }
 
@@ -65,7 +65,7 @@ export function wakeSuspended(unit: string): boolean {
 async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
   const help = () => {
     for (const pid of xcatdConsoleRequests()) killProcess(pid);
-    for (const pid of xcatdWaitingToEnd()) killProcess(pid, 'SIGTERM');
+    for (const pid of idleExitingXcatdPids()) killProcess(pid, 'SIGTERM');
   };
   // Errors are ignored: the stop itself and the check after it deal with what is left.
   attempt(help);
@@ -77,7 +77,7 @@ async function speedUpXcatd(isStopped: Promise<void>): Promise<void> {
  * Returns the services that are running again. An xCAT command from a killed start or an administrator continues inside xcatd until xcatd
  * exits, and ends by restarting its service. NFS is excluded, because it keeps running if it ran before.
  */
-export async function restartedMeanwhile(
+export async function servicesRunningAgain(
   services: readonly ServiceInstance[],
   deadline: Deadline,
 ): Promise<ServiceInstance[]> {
@@ -91,7 +91,7 @@ export async function restartedMeanwhile(
  * (docs/xcat.md, section 4) and would serve them at the virtual address, so it is stopped before the address and data arrive. Running
  * requests are not waited for. @throws Failure as stopService.
  */
-export async function endXcatdOnOwnData(deadline: Deadline, log: Log): Promise<void> {
+export async function stopXcatdOnLocalData(deadline: Deadline, log: Log): Promise<void> {
   // An xcatd that is waiting for a database server has not set its process title yet.
   if (xcatdProcesses().length === 0 && unitProcesses(xcatdUnit).length === 0) return;
   log.warning("xcatd is running on this node's local data (started by an upgrade or manually): stopping it");
@@ -110,7 +110,7 @@ async function endStrayXcatd(deadline: Deadline): Promise<void> {
 
 /** Before the shared data is attached, a running xcatd works on this node's own data and must not answer at the address. */
 export async function stopStrayXcatd({ deadline, log }: ActionContext): Promise<void> {
-  if (localSet() === undefined || attachedSet() !== undefined) return;
+  if (localSetId() === undefined || usedDataSet() !== undefined) return;
   // xcat-shareddata fails where it still runs.
-  await endXcatdOnOwnData(deadline.reserving(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
+  await stopXcatdOnLocalData(deadline.reserving(10_000), log).catch((error: unknown) => log.warning(messageOf(error)));
 }

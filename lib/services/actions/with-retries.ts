@@ -1,6 +1,6 @@
-import { withFields } from '../../host/files/json';
-import { identify, type ProcessIdentity, stillRuns } from '../../host/programs/processes';
-import { forget, recall, remember } from '../../host/run-state';
+import { ifValid } from '../../host/files/json';
+import { identityOf, isAlive, type ProcessIdentity } from '../../host/programs/processes';
+import { dropState, loadState, storeState } from '../../host/run-state';
 import { hasStalled } from '../../host/standstill';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
@@ -70,12 +70,12 @@ const name = 'retrying';
 /** Records what this process is retrying, for the status command; undefined clears it. Never throws, so that it cannot fail a start. */
 function recordRetry(text: string | undefined): void {
   // If /run is full, the message is in the system log anyway.
-  if (text === undefined) attempt(() => forget(name));
-  else attempt(() => remember(name, { process: identify(process.pid), text } satisfies Retry));
+  if (text === undefined) attempt(() => dropState(name));
+  else attempt(() => storeState(name, { process: identityOf(process.pid), text } satisfies Retry));
 }
 
 /** Describes what an agent on this node is retrying. Returns undefined if none is. */
-export function retryUnderWay(): string | undefined {
-  const retry = withFields<Retry>(recall(name), { text: 'string' });
-  return retry?.process && stillRuns(retry.process) ? retry.text : undefined;
+export function currentRetryText(): string | undefined {
+  const retry = ifValid<Retry>(loadState(name), { text: 'string' });
+  return retry?.process && isAlive(retry.process) ? retry.text : undefined;
 }

@@ -2,8 +2,8 @@ import { hasUnitFile } from '../../host/programs/unit-files';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
-import { running } from '../running';
-import { needsNoXcatd, type RequestedServices } from '../selection';
+import { startedState } from '../running';
+import { isNetworkService, type RequestedServices } from '../selection';
 
 // xcatha-clients.service (client-tracker.ts) runs with the network services. The management node works without it, so its failure never
 // fails an action.
@@ -12,7 +12,7 @@ const unit = 'xcatha-clients';
 const stopLimitMs = 3000;
 
 function runsWith({ names }: RequestedServices): boolean {
-  return names.some((name) => needsNoXcatd({ name })) && hasUnitFile(`${unit}.service`);
+  return names.some((name) => isNetworkService({ name })) && hasUnitFile(`${unit}.service`);
 }
 
 export async function startClientTracking(asked: RequestedServices, { deadline, log }: ActionContext): Promise<void> {
@@ -24,6 +24,6 @@ export async function startClientTracking(asked: RequestedServices, { deadline, 
 
 /** Call it after the resource has left `running`: the unit stays while another resource needs it. */
 export async function stopClientTracking(asked: RequestedServices, { deadline, log }: ActionContext): Promise<void> {
-  if (!runsWith(asked) || running.all().some((other) => other.asked && runsWith(other.asked))) return;
+  if (!runsWith(asked) || startedState.all().some((other) => other.asked && runsWith(other.asked))) return;
   await stopUnit(unit, deadline, stopLimitMs).catch((error: unknown) => log.warning(messageOf(error)));
 }

@@ -2,20 +2,20 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   acceptedCount,
-  atOwnAddresses,
+  localConnections,
   openConnections,
   type TcpConnection,
   tickle,
 } from '../../host/network/connections';
-import { endangeredProcesses } from '../../host/storage/disk-holders';
-import { sharedStorage, storageLimitMs } from '../../host/storage/storage';
+import { processesToBeKilled } from '../../host/storage/disk-holders';
+import { sharedStorage, storageTimeoutMs } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
 import { publishRecord } from '../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
-import { roleStateDirectory } from '../../role-state/role-state';
-import { attachedSet } from '../../xcat/attached';
+import { savedStateDirectory } from '../../role-state/role-state';
+import { usedDataSet } from '../../xcat/attached';
 import { nfsChangeSaver } from '../nfs/saved-clients';
 import { noRequests, publishRequests, runningRequests } from '../xcatd/requests';
 
@@ -36,7 +36,7 @@ type LogLine = (line: string) => void;
 
 /** Resets the previous active node's connections, and tracks this node's connections, requests and NFS clients until `stop`. */
 export async function trackClients(stop: AbortSignal, say: LogLine): Promise<void> {
-  const directory = attachedSet()?.directory;
+  const directory = usedDataSet()?.directory;
   if (directory === undefined) return;
   let inherited = await readConnections(directory, say);
   const reset = resetConnections(inherited, stop, say).then(() => {
@@ -48,12 +48,12 @@ export async function trackClients(stop: AbortSignal, say: LogLine): Promise<voi
 }
 
 async function resetConnections(connections: readonly TcpConnection[], stop: AbortSignal, say: LogLine): Promise<void> {
-  const count = atOwnAddresses(connections).length;
+  const count = localConnections(connections).length;
   if (count > 0) say(`resetting up to ${count} connections of the previous active node`);
   try {
     for (const pauseMs of ticklePausesMs) {
       // A further virtual address may arrive between two rounds.
-      const own = atOwnAddresses(connections);
+      const own = localConnections(connections);
       if (own.length > 0) await tickle(own);
       if (!(await pause(pauseMs, stop))) return;
     }
@@ -107,7 +107,7 @@ export async function trackRequests(stop: AbortSignal): Promise<void> {
 export async function trackDiskHolders(directory: string, stop: AbortSignal): Promise<void> {
   let published: string | undefined;
   do {
-    const names = await endangeredProcesses(directory).catch(() => []);
+    const names = await processesToBeKilled(directory).catch(() => []);
     if (names.join() === published || !pacemakerRuns()) continue;
     if (await succeeds(publishRecord(nodeAttributes.diskHolders, names, Deadline.in(5000)))) published = names.join();
   } while (await pause(holdersEveryMs, stop));
@@ -144,11 +144,11 @@ function pause(ms: number, stop: AbortSignal): Promise<boolean> {
 
 /** The file with a connection on each line. It is overwritten in place, which is cheap, so an empty line marks its end. */
 function connectionsFile(directory: string): string {
-  return join(roleStateDirectory(directory), 'connections');
+  return join(savedStateDirectory(directory), 'connections');
 }
 
 async function readConnections(directory: string, say: LogLine): Promise<TcpConnection[]> {
-  const text = await sharedStorage(directory, Deadline.in(storageLimitMs))
+  const text = await sharedStorage(directory, Deadline.in(storageTimeoutMs))
     .read(connectionsFile(directory))
     .catch((error: unknown) => say(`the connections of the previous active node are unknown: ${messageOf(error)}`));
   const lines = `${text ?? ''}\n`.split('\n');
@@ -156,7 +156,7 @@ async function readConnections(directory: string, say: LogLine): Promise<TcpConn
 }
 
 async function writeConnections(directory: string, text: string): Promise<void> {
-  const storage = sharedStorage(directory, Deadline.in(storageLimitMs));
+  const storage = sharedStorage(directory, Deadline.in(storageTimeoutMs));
   const found = await storage.overwrite(connectionsFile(directory), text, { sync: true });
   if (!found) await storage.write(connectionsFile(directory), text);
 }

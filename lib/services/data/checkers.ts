@@ -26,7 +26,7 @@ export interface ServerFile {
   readonly path: string;
 }
 
-export interface Rejection {
+export interface ConfigRejection {
   /** The file with the error; the main file if the checker names none. */
   readonly file: string;
   readonly line: number | undefined;
@@ -35,7 +35,7 @@ export interface Rejection {
 }
 
 /** `unknown`: the checker is not installed, did not finish, or was not allowed to read the files. */
-export type CheckerAnswer = 'accepted' | 'unknown' | Rejection;
+export type ConfigCheckResult = 'accepted' | 'unknown' | ConfigRejection;
 
 const checkLimitMs = 20_000;
 
@@ -46,9 +46,9 @@ export function dhcpServerFile(path: string): ServerFile | undefined {
 }
 
 /** Kea also rejects an interface that this node lacks; ISC dhcpd does not look at interfaces. */
-export async function checkConfiguration({ server, path }: ServerFile, deadline: Deadline): Promise<CheckerAnswer> {
+export async function checkConfiguration({ server, path }: ServerFile, deadline: Deadline): Promise<ConfigCheckResult> {
   const [program, ...args] = checkers[server];
-  return checkerAnswer(await run(program, [...args, path], { deadline, timeoutMs: checkLimitMs }), path);
+  return parseCheckerResult(await run(program, [...args, path], { deadline, timeoutMs: checkLimitMs }), path);
 }
 
 /** Takes pairs of a new file and the path that it is to cover, then `--` and a command. */
@@ -61,11 +61,11 @@ const coverAndRun = `
   exec { $ARGV[0] } @ARGV or exit 127;`;
 
 /** Asks whether the server would reject its configuration with these new texts, without installing them. Throws system errors. */
-export async function rejectionOfRewrite(
+export async function checkNewConfig(
   main: ServerFile,
   rewritten: ConfigFiles,
   deadline: Deadline,
-): Promise<Rejection | undefined> {
+): Promise<ConfigRejection | undefined> {
   const verdict = rewritten.size > 0 ? await checkRewrite(main, rewritten, deadline) : undefined;
   return typeof verdict === 'object' ? verdict : undefined;
 }
@@ -78,7 +78,7 @@ export async function checkRewrite(
   { server, path }: ServerFile,
   rewritten: ConfigFiles,
   deadline: Deadline,
-): Promise<CheckerAnswer> {
+): Promise<ConfigCheckResult> {
   if (!isInstalled(checkers[server][0])) return 'unknown';
   const result = await withPrivateDirectory((directory) => {
     const pairs = [...rewritten].flatMap(([covered, text], index) => {
@@ -91,10 +91,10 @@ export async function checkRewrite(
   });
   if (result.code === 127 || result.stderr.startsWith('unshare:')) return 'unknown';
   // Kea wants an address on its interface already, but the virtual address starts after the set-up has asked.
-  return /doesn't have address/.test(result.stderr) ? 'unknown' : checkerAnswer(result, path);
+  return /doesn't have address/.test(result.stderr) ? 'unknown' : parseCheckerResult(result, path);
 }
 
-export function checkerAnswer(result: CommandResult, main: string): CheckerAnswer {
+export function parseCheckerResult(result: CommandResult, main: string): ConfigCheckResult {
   if (result.code === 0) return 'accepted';
   // named-checkconf prints its warnings in the form of errors.
   const stdout = result.stdout.replace(/^.*' is (?:deprecated|obsolete).*$/gm, '');

@@ -2,14 +2,14 @@ import { readLocalFile } from '../../host/files/local-file';
 import { withNamesLock } from '../../host/names/hostname';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { withLinesAppended } from '../../host/names/line-edits';
-import { isInPlace, makeEdit, type NameSetting, withoutNameEdits } from '../../host/names/name-service';
-import { editNameFile, readNameFile } from '../../host/names/text-block';
+import { applySetting, isApplied, type NameSetting, withoutNameEdits } from '../../host/names/name-service';
+import { editLatin1File, readLatin1File } from '../../host/names/text-block';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
 import { primitives, valuesOf } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
-import { finishedHostsText, wholeHostsText } from '../../role-state/hosts-entries';
+import { readHostsFile, readHostsWhenIdle } from '../../role-state/hosts-entries';
 import { nameSettingsOf, vipState, virtualAddressesHere } from '../../vip/state';
 
 // A pair needs entries in /etc/hosts that a single host does not, so whatever regenerates the file does not know them. makedns, for one,
@@ -22,19 +22,19 @@ const backupFile = `${hostsFile}.xcatbak`;
  * Enters the virtual host names again, if /etc/hosts has lost them. First waits until the file has not changed for `quietMs`, because
  * replacing it could lose a line that a script is appending.
  */
-export async function keepVirtualNames(quietMs: number, deadline: Deadline): Promise<void> {
-  if (virtualEntries().every(isInPlace)) return;
+export async function restoreVirtualNames(quietMs: number, deadline: Deadline): Promise<void> {
+  if (virtualEntries().every(isApplied)) return;
   let text: string;
   do {
-    text = await finishedHostsText(deadline);
+    text = await readHostsWhenIdle(deadline);
     await deadline.sleep(quietMs);
-  } while (text !== wholeHostsText() && !deadline.passed());
+  } while (text !== readHostsFile() && !deadline.passed());
   // A makehosts that was killed has emptied the file. It stays empty, so that it does not replace the saved entries.
   if (text === '') return;
   await withNamesLock(deadline, async () => {
     const entries = virtualEntries();
     const last = entries.pop();
-    if (last) await makeEdit(last, entries);
+    if (last) await applySetting(last, entries);
   });
 }
 
@@ -46,11 +46,11 @@ function virtualEntries(): NameSetting[] {
 }
 
 /** After makehosts, puts back the lines that it has dropped although the cluster uses them. */
-export async function keepClusterLines(deadline: Deadline): Promise<void> {
-  const text = await finishedHostsText(deadline);
+export async function restoreClusterHostLines(deadline: Deadline): Promise<void> {
+  const text = await readHostsWhenIdle(deadline);
   if (text === '') return;
   const remaining = new Set(ownLines(text).flatMap(namesInLine));
-  const dropped = ownLines(readNameFile(backupFile) ?? '').filter((line) =>
+  const dropped = ownLines(readLatin1File(backupFile) ?? '').filter((line) =>
     namesInLine(line).every((name) => !remaining.has(name)),
   );
   if (dropped.length === 0) return;
@@ -59,7 +59,7 @@ export async function keepClusterLines(deadline: Deadline): Promise<void> {
   const needed = dropped.filter(
     (line) => virtual.includes(parseHostsLine(line)?.address ?? '') || namesInLine(line).some((name) => used.has(name)),
   );
-  await withNamesLock(deadline, () => editNameFile(hostsFile, (now = '') => withLinesAppended(now, needed)));
+  await withNamesLock(deadline, () => editLatin1File(hostsFile, (now = '') => withLinesAppended(now, needed)));
 }
 
 /** The entries of a hosts text, except those that xcat-vip has added. */

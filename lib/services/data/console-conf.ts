@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
-import { type ConfigFiles, changedFiles, pathIn, readIncluding } from '../../host/files/config-files';
+import { type ConfigFiles, changedFiles, readWithIncludes, utf8Path } from '../../host/files/config-files';
 import { parseStatements } from '../../host/files/config-statements';
 import { replacement, type Token, tokensIn } from '../../host/files/config-tokens';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import { conserverFile } from '../consoles';
-import { replaceHosts, type Setting, successorOf } from './settings';
+import { replaceHosts, replacementAddress, type Setting } from './settings';
 
 // The configurations of conserver and goconserver.
 
@@ -14,8 +14,8 @@ const conserverSyntax = /#.*|("(?:[^"\\]|\\.)*"|'[^']*'|(?:[^\s;{}#"'\\]|\\.)+|\
 /** conserver's file with those that it names in `#include` lines. Throws as readConfigFiles. */
 export function readConserverFiles(): ConfigFiles {
   const includesOf = (text: string) =>
-    [...text.matchAll(/^[ \t]*#include[ \t]+(.*\S)/gm)].map(([, name = '']) => resolve('/', pathIn(name)));
-  const found = [...readIncluding([conserverFile], includesOf)];
+    [...text.matchAll(/^[ \t]*#include[ \t]+(.*\S)/gm)].map(([, name = '']) => resolve('/', utf8Path(name)));
+  const found = [...readWithIncludes([conserverFile], includesOf)];
   return new Map(found.flatMap(([path, text]) => (text === undefined ? [] : [[path, text]])));
 }
 
@@ -41,6 +41,6 @@ export function goconserverSettings(files: ConfigFiles, hosts: ServerReplacement
 }
 
 function hostSetting(name: string, values: readonly Token[], hosts: ServerReplacements): Setting {
-  const replaced = ({ text }: Token) => text.replace(/[^\s,"']+/g, (host) => successorOf(host, hosts) ?? host);
+  const replaced = ({ text }: Token) => text.replace(/[^\s,"']+/g, (host) => replacementAddress(host, hosts) ?? host);
   return { name, values, edits: values.flatMap((value) => replacement(value, replaced(value))) };
 }

@@ -3,18 +3,18 @@ import { join } from 'node:path';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { isBelow } from '../../host/files/paths';
 import { errorLine } from '../../host/programs/error-line';
-import { detach, withMountDetails } from '../../host/storage/attaching';
-import { type Attachment, attachmentState, notAttached } from '../../host/storage/attachment';
-import { copyIn } from '../../host/storage/copy-in';
+import { detachPath, withMountDetails } from '../../host/storage/attaching';
+import { attachmentState, detachedPaths, type SharedPath } from '../../host/storage/attachment';
+import { copyToShared } from '../../host/storage/copy-in';
 import { type SharedStorage, sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import { attachmentsOf, recordsDirectory } from '../../xcat/layout';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
-import { dataOf, existingPaths, recordGenerated } from './record';
+import { existingPaths, recordConfigExists, serviceDataPaths } from './record';
 
 // The data of a service (zones, leases, hosts, its configuration) is on the shared directory while it runs, so that the next management
 // node answers as this one did, also after a power cut. Bind mounts keep the paths that the service, AppArmor and SELinux expect.
@@ -26,8 +26,8 @@ import { dataOf, existingPaths, recordGenerated } from './record';
 export function serviceAttachments(
   services: readonly ServiceInstance[],
   directory: string,
-  attached: readonly Attachment[] = [],
-): Attachment[] {
+  attached: readonly SharedPath[] = [],
+): SharedPath[] {
   return withMountDetails(
     allServiceAttachments(services, directory, attached).filter(({ path }) => existsSync(path)),
     'bind',
@@ -40,8 +40,8 @@ export function serviceAttachments(
 function allServiceAttachments(
   services: readonly ServiceInstance[],
   directory: string,
-  attached: readonly Attachment[],
-): Attachment[] {
+  attached: readonly SharedPath[],
+): SharedPath[] {
   const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
   const others = attachmentsOf(directory, paths).filter(({ source }) => !attached.some((one) => one.source === source));
   const places = others.map((one) =>
@@ -62,7 +62,7 @@ function allServiceAttachments(
  */
 export async function sharedServiceDirectories(directory: string, deadline: Deadline): Promise<string[]> {
   const paths = Object.values(catalogue).flatMap(({ data }) => existingPaths(data?.directories));
-  const places = await filterBySharedKind(
+  const places = await filterBySourceType(
     'directory',
     attachmentsOf(directory, paths),
     sharedStorage(directory, deadline),
@@ -71,11 +71,11 @@ export async function sharedServiceDirectories(directory: string, deadline: Dead
 }
 
 /** Returns the attachments whose source on the shared directory is of the given kind. */
-export async function filterBySharedKind(
+export async function filterBySourceType(
   kind: 'absent' | 'directory',
-  places: readonly Attachment[],
+  places: readonly SharedPath[],
   storage: SharedStorage,
-): Promise<Attachment[]> {
+): Promise<SharedPath[]> {
   if (places.length === 0) return [];
   const kinds = await storage.kinds(places.map(({ source }) => source));
   return places.filter((_place, index) => kinds[index] === kind);
@@ -87,19 +87,19 @@ export async function filterBySharedKind(
  */
 export async function saveServiceDirectories(
   services: readonly ServiceInstance[],
-  attached: readonly Attachment[],
-  roleState: RoleState,
+  attached: readonly SharedPath[],
+  savedState: SavedState,
 ): Promise<void> {
-  const { directory, deadline } = roleState;
+  const { directory, deadline } = savedState;
   for (const service of services) {
-    const left = notAttached(serviceAttachments([service], directory, attached));
-    for (const place of left) await copyIn(place, directory, deadline);
-    if (left.length > 0 && service.outdated === undefined) await recordGenerated(service, roleState);
+    const left = detachedPaths(serviceAttachments([service], directory, attached));
+    for (const place of left) await copyToShared(place, directory, deadline);
+    if (left.length > 0 && service.outdated === undefined) await recordConfigExists(service, savedState);
   }
 }
 
 /** Returns the attachments that are not directories of these services. */
-export function notUsedBy(services: readonly ServiceInstance[], attached: readonly Attachment[]): Attachment[] {
+export function pathsNotUsedBy(services: readonly ServiceInstance[], attached: readonly SharedPath[]): SharedPath[] {
   const paths = services.flatMap(({ name }) => catalogue[name].data?.directories ?? []);
   return attached.filter(({ source }) => !paths.some((path) => source.endsWith(path)));
 }
@@ -107,14 +107,14 @@ export function notUsedBy(services: readonly ServiceInstance[], attached: readon
 /** Detaches the directories of services from the shared data. @throws Failure `path-busy`. */
 export async function detachServiceData(
   services: readonly ServiceInstance[],
-  attached: readonly Attachment[],
+  attached: readonly SharedPath[],
   directory: string | undefined,
   deadline: Deadline,
   log: Log,
 ): Promise<void> {
   const unknown = directory === undefined ? [] : allServiceAttachments(services, directory, attached);
   const bound = [...attached, ...unknown].filter((one) => attachmentState(one) === 'attached');
-  await Promise.all(bound.map((one) => detach(one, deadline, log.warning)));
+  await Promise.all(bound.map((one) => detachPath(one, deadline, log.warning)));
 }
 
 /**
@@ -124,19 +124,19 @@ export async function detachServiceData(
  */
 export async function backUpConfiguration(
   { name }: ServiceInstance,
-  attached: readonly Attachment[],
-  roleState: RoleState,
+  attached: readonly SharedPath[],
+  savedState: SavedState,
 ): Promise<string | undefined> {
-  const { directory, storage } = roleState;
-  const { directories = [], files = [], siteDirectories = [] } = (await dataOf(name, roleState)) ?? {};
-  const isOwn = ({ source }: Attachment) => directories.some((path) => source === `${directory}${path}`);
+  const { directory, storage } = savedState;
+  const { directories = [], files = [], siteDirectories = [] } = (await serviceDataPaths(name, savedState)) ?? {};
+  const isOwn = ({ source }: SharedPath) => directories.some((path) => source === `${directory}${path}`);
   const own = attached.filter(isOwn).map(({ path }) => path);
   const former = [
     ...own,
     ...existingPaths([...files, ...siteDirectories.filter((path) => !isBelow(path, own)).map((path) => `${path}/`)]),
   ];
   if (former.length === 0) return undefined;
-  const kept = newKeptDirectory(directory, name);
+  const kept = newArchiveDirectory(directory, name);
   const work = (...words: string[]) => runOnStorage(storage, words, kept);
   await work('/bin/mkdir', '--parents', '--mode=0700', '--', kept);
   // A chroot of dhcpd, as on SUSE, has /proc mounted in it.
@@ -145,7 +145,7 @@ export async function backUpConfiguration(
 }
 
 /** Returns a new path on the shared directory for files that are kept, such as a service's former configuration. */
-export function newKeptDirectory(directory: string, name: string): string {
+export function newArchiveDirectory(directory: string, name: string): string {
   return join(recordsDirectory(directory), 'kept', `${name}-${new Date().toISOString().replace(/[:.]/g, '-')}`);
 }
 

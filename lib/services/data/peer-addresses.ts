@@ -1,10 +1,10 @@
 import { childOf } from '../../host/files/config-statements';
 import { encodeLossless } from '../../host/files/lossless-text';
-import { heldAddresses } from '../../host/network/addresses';
+import { nicAddresses } from '../../host/network/addresses';
 import { type Network, sameNetwork } from '../../host/network/ip-address';
 import type { ActionContext } from '../../ocf/agent';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { virtualAddressesHere } from '../../vip/state';
 import { nodeRecordFile, type OwnAddress } from '../../xcat/records/node-record';
@@ -14,7 +14,7 @@ import { iscSettings } from '../dhcp/isc-conf';
 import { isKeaText, keaSettings } from '../dhcp/kea-conf';
 import { namedSettings } from '../dns/listen-on';
 import type { ServiceData } from '../service';
-import { dhcpServerFile, rejectionOfRewrite, type ServerFile } from './checkers';
+import { checkNewConfig, dhcpServerFile, type ServerFile } from './checkers';
 import { replaceHostsInText } from './settings';
 
 // Unless its tables say otherwise, xCAT uses the first address of its host as boot, log and time server and as gateway, never the virtual
@@ -34,27 +34,27 @@ const checkMs = 5000;
 export const noFormerHosts: FormerHosts = { servers: new Map(), listeners: new Map() };
 
 /** The own addresses of all nodes, as their set-up has recorded them. @throws Failure `storage-*`. */
-export async function recordedAddresses({ directory, deadline }: RoleState): Promise<OwnAddress[]> {
+export async function recordedAddresses({ directory, deadline }: SavedState): Promise<OwnAddress[]> {
   const nodes = corosyncNodes().flatMap(({ name }) => name ?? []);
   const records = await Promise.all(nodes.map((node) => nodeRecordFile(directory, node).read(deadline)));
   return records.flatMap((record) => record?.addresses ?? []);
 }
 
-export async function formerHostsFor(master: string, roleState: RoleState): Promise<FormerHosts> {
+export async function formerHostsFor(master: string, savedState: SavedState): Promise<FormerHosts> {
   if (master === '') return noFormerHosts;
-  const all = (await heldAddresses(roleState.deadline)).map(({ ip }) => ip);
-  const others = (await recordedAddresses(roleState)).filter(({ ip }) => !all.includes(ip));
+  const all = (await nicAddresses(savedState.deadline)).map(({ ip }) => ip);
+  const others = (await recordedAddresses(savedState)).filter(({ ip }) => !all.includes(ip));
 
   const virtual = [master, ...virtualAddressesHere().map(({ ip }) => ip)];
   const own = all.filter((ip) => !virtual.includes(ip));
   return {
-    servers: replacementsAmong(others, [master, ...all]),
-    listeners: replacementsAmong(others, [...own, ...virtual]),
+    servers: replacementsBySubnet(others, [master, ...all]),
+    listeners: replacementsBySubnet(others, [...own, ...virtual]),
   };
 }
 
 /** Replaces each of the addresses by the first candidate in its network, if there is one. */
-export function replacementsAmong(addresses: readonly Network[], candidates: readonly string[]): ServerReplacements {
+export function replacementsBySubnet(addresses: readonly Network[], candidates: readonly string[]): ServerReplacements {
   return new Map(
     addresses.flatMap(({ ip, prefix }) => {
       const here = candidates.find((candidate) => sameNetwork(candidate, ip, prefix));
@@ -70,12 +70,12 @@ export async function discoveryFiles(
   { discovery = [] }: ServiceData,
   master: string,
   servers: ReadonlyMap<string, string>,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<string[]> {
-  const { directory, storage } = roleState;
+  const { directory, storage } = savedState;
   const elsewhere = [...servers].flatMap(([gone, here]) => (here === master ? [] : ['-e', `xcatd=${gone}:`]));
   if (elsewhere.length === 0 || discovery.length === 0) return [];
-  const { tftpDirectory = '/tftpboot' } = await readSavedSite(roleState);
+  const { tftpDirectory = '/tftpboot' } = await readSavedSite(savedState);
   const places = discovery.map((path) => `${directory}${tftpDirectory}${path.replace(/^\/tftpboot/, '')}`);
   // Match only the files named after networks: the same directories may hold thousands of per-node files.
   const ofNetworks = ['-regextype', 'posix-extended', '-regex', '.*/([0-9.]+_[0-9]+(\\.\\w+)?|[0-9A-Fa-f]{1,7})'];
@@ -86,10 +86,10 @@ export async function discoveryFiles(
 }
 
 /** Edits a file on the shared directory, if it is there. @throws Failure `storage-*`. */
-export async function editShared(
+export async function editSharedFile(
   path: string,
   edit: (text: string) => string | Promise<string>,
-  { storage }: RoleState,
+  { storage }: SavedState,
 ): Promise<void> {
   const text = (await storage.read(path)) ?? '';
   const changed = await edit(text);
@@ -97,8 +97,8 @@ export async function editShared(
 }
 
 /** A configuration file of a service after a move to this host. */
-export function afterMove(text: string, { servers, listeners }: FormerHosts, service: ServiceName): string {
-  if (service !== 'named') return withServers(text, servers);
+export function readdressConfig(text: string, { servers, listeners }: FormerHosts, service: ServiceName): string {
+  if (service !== 'named') return replaceDhcpServers(text, servers);
   return replaceHostsInText(text, servers, (files) =>
     namedSettings(files, servers, (ip, list) => {
       const here = listeners.get(ip);
@@ -109,22 +109,22 @@ export function afterMove(text: string, { servers, listeners }: FormerHosts, ser
 }
 
 /** A configuration file of either DHCP server, with other servers in place of those that are gone. */
-export function withServers(text: string, servers: ServerReplacements): string {
+export function replaceDhcpServers(text: string, servers: ServerReplacements): string {
   return replaceHostsInText(text, servers, isKeaText(text) ? keaSettings : iscSettings);
 }
 
-/** Like afterMove, but keeps the text if the change alone would make the server reject it. Throws system errors. */
-export async function checkedAfterMove(
+/** Like readdressConfig, but keeps the text if the change alone would make the server reject it. Throws system errors. */
+export async function readdressIfAccepted(
   { path, text }: { readonly path: string; readonly text: string },
   hosts: FormerHosts,
   service: ServiceName,
   { deadline, log }: Pick<ActionContext, 'deadline' | 'log'>,
 ): Promise<string> {
-  const moved = afterMove(text, hosts, service);
+  const moved = readdressConfig(text, hosts, service);
   const file: ServerFile | undefined = service === 'named' ? { server: service, path } : dhcpServerFile(path);
   if (moved === text || !file) return moved;
   const rejectionOf = (candidate: string) =>
-    rejectionOfRewrite(file, new Map([[path, encodeLossless(candidate).toString('latin1')]]), deadline.within(checkMs));
+    checkNewConfig(file, new Map([[path, encodeLossless(candidate).toString('latin1')]]), deadline.within(checkMs));
   const rejection = await rejectionOf(moved);
   if (!rejection || (await rejectionOf(text))) return moved;
   log.warning(

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { type Accounts, localAccounts } from '../../host/accounts';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { catalogue, type ServiceName, serviceNames } from '../catalogue';
-import { type ConfiguredInterfaces, configuredInterfaces, interfacesHere } from '../dhcp/interface-names';
+import { type ConfiguredInterfaces, configuredInterfaces, localInterfaces } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
 import type { ServiceData } from '../service';
 
@@ -17,9 +17,9 @@ export interface OwnerChange {
   readonly to: number;
 }
 
-/** What is saved in the role state about the data of a service. */
+/** What is saved in the saved state about the data of a service. */
 export interface ServiceDataRecord extends ConfiguredInterfaces {
-  /** The `configFlavour` that xCAT generated the configuration for. Undefined if it has not been generated yet. */
+  /** The `configVariantId` that xCAT generated the configuration for. Undefined if it has not been generated yet. */
   readonly madeFor?: string;
   /** The UIDs and GIDs that own the files in the directories. */
   readonly accounts?: Accounts;
@@ -30,52 +30,52 @@ export interface ServiceDataRecord extends ConfiguredInterfaces {
 }
 
 /** Returns a service's data paths, with the site table's overrides. @throws Failure `storage-*`. */
-export async function dataOf(name: ServiceName, roleState: RoleState): Promise<ServiceData | undefined> {
+export async function serviceDataPaths(name: ServiceName, savedState: SavedState): Promise<ServiceData | undefined> {
   const { data, dataAt } = catalogue[name];
-  return data && { ...data, ...dataAt?.(await readSavedSite(roleState)) };
+  return data && { ...data, ...dataAt?.(await readSavedSite(savedState)) };
 }
 
-export async function readDataRecord(roleState: RoleState, name: ServiceName): Promise<ServiceDataRecord> {
-  return ((await roleState.read(`service-${name}`)) ?? {}) as ServiceDataRecord;
+export async function readDataRecord(savedState: SavedState, name: ServiceName): Promise<ServiceDataRecord> {
+  return ((await savedState.read(`service-${name}`)) ?? {}) as ServiceDataRecord;
 }
 
-export function writeDataRecord(roleState: RoleState, name: ServiceName, record: ServiceDataRecord): Promise<void> {
-  return roleState.write(`service-${name}`, record);
+export function writeDataRecord(savedState: SavedState, name: ServiceName, record: ServiceDataRecord): Promise<void> {
+  return savedState.write(`service-${name}`, record);
 }
 
 /** For a set-up that is rolled back. @throws Failure `storage-*`. */
-export async function dropDataRecords(roleState: RoleState): Promise<void> {
+export async function dropDataRecords(savedState: SavedState): Promise<void> {
   for (const name of serviceNames)
-    for (const kind of ['service', 'accepted', 'failed', 'kept']) await roleState.remove(`${kind}-${name}`);
+    for (const kind of ['service', 'accepted', 'failed', 'kept']) await savedState.remove(`${kind}-${name}`);
 }
 
 /** Returns the unit that xCAT generated a service's configuration for, if any. @throws Failure `storage-*`. */
-export async function configuredUnit(name: ServiceName, roleState: RoleState): Promise<string | undefined> {
-  return (await readDataRecord(roleState, name)).madeFor?.split(' ')[0];
+export async function configuredUnit(name: ServiceName, savedState: SavedState): Promise<string | undefined> {
+  return (await readDataRecord(savedState, name)).madeFor?.split(' ')[0];
 }
 
 /** Records the owners of the directories that the site table names, for a first start on another node. @throws Failure `storage-*`. */
-export async function recordInitialOwners(roleState: RoleState): Promise<void> {
+export async function recordInitialOwners(savedState: SavedState): Promise<void> {
   for (const name of serviceNames) {
-    const data = await dataOf(name, roleState);
-    if (data?.siteDirectories?.length) await writeDataRecord(roleState, name, { accounts: accountsOf(data) });
+    const data = await serviceDataPaths(name, savedState);
+    if (data?.siteDirectories?.length) await writeDataRecord(savedState, name, { accounts: accountsOf(data) });
   }
 }
 
 /**
  * Records that a service has a configuration for this node. `edit` changes the saved texts of single files. @throws Failure `storage-*`.
  */
-export async function recordGenerated(
+export async function recordConfigExists(
   service: ServiceInstance,
-  roleState: RoleState,
+  savedState: SavedState,
   edit = (text: string): string => text,
 ): Promise<void> {
-  const data = await dataOf(service.name, roleState);
+  const data = await serviceDataPaths(service.name, savedState);
   if (!data) return;
   const files = Object.fromEntries(Object.entries(filesOf(data)).map(([path, text]) => [path, edit(text)]));
-  const interfaces = await interfacesIn(files, data, roleState);
-  await writeDataRecord(roleState, service.name, {
-    madeFor: configFlavour(service),
+  const interfaces = await interfacesIn(files, data, savedState);
+  await writeDataRecord(savedState, service.name, {
+    madeFor: configVariantId(service),
     ...interfaces,
     accounts: accountsOf(data),
     files,
@@ -86,36 +86,36 @@ export async function recordGenerated(
  * Saves the individual configuration files of services whose configuration xCAT has generated, and the interfaces of DHCP.
  * @throws Failure `storage-*`; system errors.
  */
-export async function saveServiceFiles(names: readonly ServiceName[], roleState: RoleState): Promise<void> {
+export async function saveServiceFiles(names: readonly ServiceName[], savedState: SavedState): Promise<void> {
   for (const name of names) {
-    const data = await dataOf(name, roleState);
+    const data = await serviceDataPaths(name, savedState);
     // Kea names its interfaces only in a shared file.
     const hasInterfaces = name === 'dhcpd';
     if (!data || (!hasInterfaces && existingPaths(data.files).length === 0)) continue;
-    const note = await readDataRecord(roleState, name);
+    const note = await readDataRecord(savedState, name);
     // A file is empty for a moment while xCAT rewrites it.
     const texts = Object.entries(filesOf(data)).map(([path, text]) => [path, text || (note.files?.[path] ?? '')]);
     const files = Object.fromEntries(texts);
     const areChanged = texts.length > 0 && JSON.stringify(files) !== JSON.stringify(note.files);
     if (note.madeFor === undefined || !(areChanged || hasInterfaces)) continue;
-    const named = await interfacesIn(files, data, roleState);
+    const named = await interfacesIn(files, data, savedState);
     // An interface that has only lost its link or address must keep its recorded network.
     if (areChanged || named.interfaces?.some((nic) => !note.interfaces?.includes(nic)))
-      await writeDataRecord(roleState, name, { ...note, ...named, files });
+      await writeDataRecord(savedState, name, { ...note, ...named, files });
   }
 }
 
 async function interfacesIn(
   files: Readonly<Record<string, string>>,
   data: ServiceData,
-  { storage }: RoleState,
+  { storage }: SavedState,
 ): Promise<ConfiguredInterfaces> {
   const shared = await Promise.all(existingPaths(sharedFiles(data)).map((path) => storage.read(path)));
-  return configuredInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], interfacesHere());
+  return configuredInterfaces([...Object.values(files), ...shared.map((text) => text ?? '')], localInterfaces());
 }
 
 /** Identifies the daemon and directory layout that a configuration is for. It does not fit a node where these differ. */
-export function configFlavour({ name, units }: ServiceInstance): string {
+export function configVariantId({ name, units }: ServiceInstance): string {
   return [units[0], existingPaths(catalogue[name].data?.directories)[0]].join(' ');
 }
 

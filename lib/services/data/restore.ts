@@ -1,39 +1,39 @@
 import { chownSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
-import { putFile } from '../../host/files/atomic-file';
+import { writeFileWithDirs } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { attach } from '../../host/storage/attaching';
-import { type Attachment, attachmentState } from '../../host/storage/attachment';
-import { copyIn } from '../../host/storage/copy-in';
+import { attachPath } from '../../host/storage/attaching';
+import { attachmentState, type SharedPath } from '../../host/storage/attachment';
+import { copyToShared } from '../../host/storage/copy-in';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf } from '../../xcat/layout';
 import { replaceServersInText } from '../../xcat/references/replace-servers';
 import { catalogue, type ServiceName } from '../catalogue';
-import { interfacesHere, renamedRecord, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
-import { recordAttached } from '../running';
+import { localInterfaces, renamedRecord, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
+import { recordServicePaths } from '../running';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import type { ServiceData } from '../service';
-import { filterBySharedKind, runOnStorage, serviceAttachments } from './directories';
+import { filterBySourceType, runOnStorage, serviceAttachments } from './directories';
 import {
-  checkedAfterMove,
   discoveryFiles,
-  editShared,
+  editSharedFile,
   type FormerHosts,
   formerHostsFor,
   noFormerHosts,
+  readdressIfAccepted,
 } from './peer-addresses';
 import {
   accountsOf,
-  configFlavour,
-  dataOf,
+  configVariantId,
   type OwnerChange,
   readDataRecord,
   type ServiceDataRecord,
+  serviceDataPaths,
   sharedFiles,
   writeDataRecord,
 } from './record';
@@ -47,7 +47,7 @@ export async function restoreServiceData(
   resource: string,
   services: readonly ServiceInstance[],
   { master }: SiteTable,
-  roleState: RoleState,
+  savedState: SavedState,
   log: Log,
 ): Promise<ServiceName[]> {
   for (const { name, units } of services) {
@@ -55,13 +55,13 @@ export async function restoreServiceData(
     const missing = catalogue[name].data?.stateDirectories?.[units[0] ?? ''];
     if (missing !== undefined) mkdirSync(missing, { recursive: true, mode: 0o755 });
   }
-  recordAttached(resource, serviceAttachments(services, roleState.directory));
+  recordServicePaths(resource, serviceAttachments(services, savedState.directory));
   let asked: Promise<FormerHosts> | undefined;
   const formerHosts = () => {
-    asked ??= formerHostsFor(master, roleState);
+    asked ??= formerHostsFor(master, savedState);
     return asked;
   };
-  const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, roleState, log)));
+  const fits = await Promise.all(services.map((service) => restoreOne(service, master, formerHosts, savedState, log)));
   return serviceNamesOf(services.filter((_service, index) => !fits[index]));
 }
 
@@ -69,21 +69,21 @@ async function restoreOne(
   service: ServiceInstance,
   master: string,
   formerHosts: () => Promise<FormerHosts>,
-  roleState: RoleState,
+  savedState: SavedState,
   log: Log,
 ): Promise<boolean> {
-  const { directory, deadline, storage } = roleState;
+  const { directory, deadline, storage } = savedState;
   const { generator } = catalogue[service.name];
-  const data = await dataOf(service.name, roleState);
+  const data = await serviceDataPaths(service.name, savedState);
   if (!data) return true;
   const places = serviceAttachments([service], directory).filter((place) => attachmentState(place) !== 'attached');
-  const absent = await filterBySharedKind('absent', places, storage);
-  for (const place of absent) await copyIn(place, directory, deadline);
+  const absent = await filterBySourceType('absent', places, storage);
+  for (const place of absent) await copyToShared(place, directory, deadline);
   const accounts = accountsOf(data);
   const named = attachmentsOf(directory, data.siteDirectories ?? []);
-  const ofSite = await filterBySharedKind('directory', named, storage);
+  const ofSite = await filterBySourceType('directory', named, storage);
   const sources = [...places.filter((place) => !absent.includes(place)), ...ofSite].map(({ source }) => source);
-  const saved = await remapOwners(service.name, accounts, sources, roleState, log);
+  const saved = await remapOwners(service.name, accounts, sources, savedState, log);
   const unflushed = places.filter(({ source }) => data.unflushed?.some((path) => source === `${directory}${path}`));
   if (unflushed.length > 0) {
     // If the file system or this node does not support chattr, a power cut may lose the last seconds of writes.
@@ -92,10 +92,10 @@ async function restoreOne(
       if (error instanceof Failure) throw error;
     });
   }
-  await Promise.all(places.map((place) => attach(place, 'bind', deadline)));
-  await createSiteDirectories(named, absent, accounts, roleState);
-  const isForHere = generator === undefined || saved.madeFor === configFlavour(service);
-  const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, roleState) : undefined;
+  await Promise.all(places.map((place) => attachPath(place, 'bind', deadline)));
+  await createSiteDirectories(named, absent, accounts, savedState);
+  const isForHere = generator === undefined || saved.madeFor === configVariantId(service);
+  const fitting = isForHere ? await withOwnInterfaces(service.name, saved, data, savedState) : undefined;
   const fits = fitting !== undefined;
   const { namesNode = [] } = data;
   const hosts = namesNode.length > 0 ? await formerHosts() : noFormerHosts;
@@ -103,26 +103,26 @@ async function restoreOne(
   const shared = sharedFiles(data);
   const texts = Object.entries(fitting?.files ?? {});
   const moved = (path: string, text: string) =>
-    checkedAfterMove({ path, text }, hosts, service.name, { deadline, log });
+    readdressIfAccepted({ path, text }, hosts, service.name, { deadline, log });
   for (const [path, former] of texts) {
     const text = await moved(path, former);
     if (shared.includes(path)) await storage.write(directory + path, text);
     else if (readLocalFile(path) !== text) await restoreFile(path, text, accounts);
   }
   for (const path of fits && servers.size > 0 ? shared : []) {
-    await editShared(`${directory}${path}`, (text) => moved(path, text), roleState);
+    await editSharedFile(`${directory}${path}`, (text) => moved(path, text), savedState);
   }
   // makedns does not create the directory of its configuration.
   for (const path of data.files ?? [])
     if (namesNode.includes(path)) mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-  for (const path of await discoveryFiles(data, master, servers, roleState)) {
-    await editShared(path, (text) => replaceServersInText(text, servers), roleState);
+  for (const path of await discoveryFiles(data, master, servers, savedState)) {
+    await editSharedFile(path, (text) => replaceServersInText(text, servers), savedState);
   }
   const single = fitting?.files && { files: Object.fromEntries(texts.filter(([path]) => !shared.includes(path))) };
   const note = fitting ?? saved;
   const updated = { ...note, ...single, accounts, ownerChange: undefined };
   // Spares a takeover the read with which a write begins.
-  if (JSON.stringify(updated) !== JSON.stringify(note)) await writeDataRecord(roleState, service.name, updated);
+  if (JSON.stringify(updated) !== JSON.stringify(note)) await writeDataRecord(savedState, service.name, updated);
   const mark = generator?.unfinishedMark;
   return fits && !(mark && (await storage.read(mark)) === '');
 }
@@ -135,12 +135,12 @@ async function withOwnInterfaces(
   name: ServiceName,
   saved: ServiceDataRecord,
   data: ServiceData,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<ServiceDataRecord | undefined> {
-  const renaming = renamingFor(saved, interfacesHere());
+  const renaming = renamingFor(saved, localInterfaces());
   if (!renaming) return undefined;
   if (renaming.names.size + renaming.added.length === 0) return saved;
-  const { directory, storage } = roleState;
+  const { directory, storage } = savedState;
   const texts = new Map<string, string>();
   for (const path of new Set([...Object.keys(saved.files ?? {}), ...sharedFiles(data)])) {
     const text = saved.files?.[path] ?? (await storage.read(directory + path));
@@ -148,29 +148,29 @@ async function withOwnInterfaces(
   }
   const files = Object.fromEntries([...texts].map(([path, text]) => [path, withRenamedInterfaces(text, renaming)]));
   const renamed = { ...saved, ...renamedRecord([...texts.values()], renaming), files };
-  await writeDataRecord(roleState, name, renamed);
+  await writeDataRecord(savedState, name, renamed);
   return renamed;
 }
 
 /** Creates site directories that exist only on the other node, and so are missing from those `copied` from this node at the first start. */
 async function createSiteDirectories(
-  named: readonly Attachment[],
-  copied: readonly Attachment[],
+  named: readonly SharedPath[],
+  copied: readonly SharedPath[],
   { groups }: Accounts,
-  { storage }: RoleState,
+  { storage }: SavedState,
 ): Promise<void> {
   const sources = copied.map(({ source }) => source);
   const inside = named.filter(({ source }) => isBelow(source, sources));
   const [group = 0] = Object.values(groups);
   const create = ['/usr/bin/install', '--directory', `--group=${group}`, '--mode=0775', '--'];
-  for (const { source } of await filterBySharedKind('absent', inside, storage))
+  for (const { source } of await filterBySourceType('absent', inside, storage))
     await runOnStorage(storage, [...create, source]);
 }
 
 /** A file that is new on this node gets the service's group, so that the service can read it. */
 export async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
   const isNew = !existsSync(path);
-  await putFile(path, text, 0o640);
+  await writeFileWithDirs(path, text, 0o640);
   const [group] = Object.values(groups);
   if (isNew && group !== undefined) chownSync(path, 0, group);
 }
@@ -187,10 +187,10 @@ async function remapOwners(
   name: ServiceName,
   own: Accounts,
   sources: readonly string[],
-  roleState: RoleState,
+  savedState: SavedState,
   log: Log,
 ): Promise<ServiceDataRecord> {
-  let record = await readDataRecord(roleState, name);
+  let record = await readDataRecord(savedState, name);
   let ids = record.accounts;
   if (!ids || sources.length === 0) return record;
   const { ownerChange: begun } = record;
@@ -199,13 +199,13 @@ async function remapOwners(
   while (change) {
     const { kind, account, from, to } = change;
     record = { ...record, accounts: ids, ownerChange: change };
-    await writeDataRecord(roleState, name, record);
+    await writeDataRecord(savedState, name, record);
     log.info(
       `${sources.join(', ')}: changing the files of ${account} from ${kind === 'users' ? 'UID' : 'GID'} ${from} to ${to}`,
     );
     const sign = kind === 'users' ? '' : ':';
     const words = ['/bin/chown', '--recursive', '--no-dereference', `--from=${sign}${from}`, `${sign}${to}`, '--'];
-    await runOnStorage(roleState.storage, [...words, ...sources]);
+    await runOnStorage(savedState.storage, [...words, ...sources]);
     ids = { ...ids, [kind]: { ...ids[kind], [account]: to } } as Accounts;
     change = nextChange(ids, own);
   }

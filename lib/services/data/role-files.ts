@@ -2,8 +2,8 @@ import { withLockOrTimeout } from '../../host/lock';
 import { hostsFile } from '../../host/names/hosts-file';
 import type { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
-import { dropRoleLines, finishedHostsText, hasNewLines, recordNodes } from '../../role-state/hosts-entries';
-import type { RoleState } from '../../role-state/role-state';
+import { hasNewLines, readHostsWhenIdle, recordNodes, removeSavedLines } from '../../role-state/hosts-entries';
+import type { SavedState } from '../../role-state/role-state';
 import {
   makeRootKeysPermanent,
   restoreOwnRootKeys,
@@ -41,7 +41,7 @@ interface ActiveNode {
   readonly site: SiteTable;
   /** The services whose files on this node are current. */
   readonly services: readonly ServiceName[];
-  readonly roleState: RoleState;
+  readonly savedState: SavedState;
 }
 
 /** The node that gets its own files back. */
@@ -60,14 +60,14 @@ interface RoleFile {
   /** The paths that xcatha-carry.path watches, if not all of them. */
   readonly watched?: readonly string[];
   /** For the set-up: saves it for the first start, which may be on another node. `fitsTables` is false in a restore. */
-  readonly saveInitial?: (site: SiteTable, roleState: RoleState, fitsTables: boolean) => Promise<void>;
-  /** For the rollback of a set-up: the names in the role state to delete. */
+  readonly saveInitial?: (site: SiteTable, savedState: SavedState, fitsTables: boolean) => Promise<void>;
+  /** For the rollback of a set-up: the names in the saved state to delete. */
   readonly records?: readonly string[];
   readonly save?: Partial<Record<Occasion, (node: ActiveNode) => Promise<unknown>>>;
   /** Gives the node its own file back, when the service `after` has stopped and at boot. */
   readonly restoreOwn?: { readonly after: ServiceName; readonly run: (node: PassiveNode) => Promise<void> };
   /** For a removal, on the node that keeps xCAT. Returns what to tell the administrator. */
-  readonly makePermanent?: (roleState: RoleState, log: Log) => Promise<string[]>;
+  readonly makePermanent?: (savedState: SavedState, log: Log) => Promise<string[]>;
 }
 
 /** Without it, a process that has read an older text could save it last. */
@@ -75,7 +75,7 @@ const savingLock = '/run/xcatha-saving.lock';
 /** How long a stop waits for xCAT's list of nodes, ms. */
 const nodesLimitMs = 5000;
 
-export const roleFiles: readonly RoleFile[] = [
+export const savedFiles: readonly RoleFile[] = [
   // First, because its removal makes room on a full disk.
   {
     what: 'the flush hook',
@@ -92,11 +92,11 @@ export const roleFiles: readonly RoleFile[] = [
     save: {
       changed: saveFinishedHosts,
       command: saveFinishedHosts,
-      stopping: ({ site, roleState }) => saveHostsEntries(site, roleState),
+      stopping: ({ site, savedState }) => saveHostsEntries(site, savedState),
     },
-    restoreOwn: { after: 'xcatd', run: ({ savedHosts }) => dropRoleLines(savedHosts) },
-    async makePermanent(roleState) {
-      const copy = await makeHostsEntriesPermanent(await readSite(roleState.deadline), roleState);
+    restoreOwn: { after: 'xcatd', run: ({ savedHosts }) => removeSavedLines(savedHosts) },
+    async makePermanent(savedState) {
+      const copy = await makeHostsEntriesPermanent(await readSite(savedState.deadline), savedState);
       return copy
         ? [`/etc/hosts no longer has the lines of removed or changed nodes; the previous file is saved as ${copy}`]
         : [];
@@ -112,11 +112,11 @@ export const roleFiles: readonly RoleFile[] = [
   {
     what: 'the configuration of DNS, DHCP and consoles',
     paths: serviceNames.flatMap((name) => catalogue[name].data?.files ?? []),
-    saveInitial: (_site, roleState) => recordInitialOwners(roleState),
+    saveInitial: (_site, savedState) => recordInitialOwners(savedState),
     save: {
       changed: saveFilesWithLock,
       command: saveFilesWithLock,
-      stopped: ({ services, roleState }) => saveServiceFiles(services, roleState),
+      stopped: ({ services, savedState }) => saveServiceFiles(services, savedState),
     },
   },
   {
@@ -124,25 +124,25 @@ export const roleFiles: readonly RoleFile[] = [
     paths: Object.values(timeConfigFiles),
     save: { changed: saveTime, stopped: saveTime },
     restoreOwn: { after: 'ntp', run: ({ deadline, log }) => restoreOwnTimeConfig(deadline, log) },
-    makePermanent: async (roleState, log) =>
-      (await makeTimeConfigPermanent(roleState, log)).map(
+    makePermanent: async (savedState, log) =>
+      (await makeTimeConfigPermanent(savedState, log)).map(
         (path) => `the time service keeps the configuration of makentp; this node's previous one is saved as ${path}`,
       ),
   },
   {
     what: 'the console server in use',
     save: {
-      changed: ({ roleState }) => saveConsoleServer(roleState).then(reloadConserverIfChanged),
-      stopping: ({ roleState }) => saveConsoleServer(roleState),
+      changed: ({ savedState }) => saveConsoleServer(savedState).then(reloadConserverIfChanged),
+      stopping: ({ savedState }) => saveConsoleServer(savedState),
     },
   },
   { what: 'the rotation of the console logs', restoreOwn: { after: 'xcatd', run: correctLogRotation } },
   {
     what: "the list of xCAT's nodes",
     save: {
-      changed: async ({ roleState }) => recordNodes(await definedNodes(roleState.deadline)),
-      async stopping({ roleState }) {
-        if (hasNewLines()) await recordNodes(await definedNodes(roleState.deadline.within(nodesLimitMs)));
+      changed: async ({ savedState }) => recordNodes(await definedNodes(savedState.deadline)),
+      async stopping({ savedState }) {
+        if (hasNewLines()) await recordNodes(await definedNodes(savedState.deadline.within(nodesLimitMs)));
       },
     },
   },
@@ -151,44 +151,44 @@ export const roleFiles: readonly RoleFile[] = [
     what: "root's ssh key",
     paths: rootKeyPaths,
     watched: ['/root/.ssh/id_rsa.pub'],
-    saveInitial: (_site, roleState) => saveRootKeys(roleState),
+    saveInitial: (_site, savedState) => saveRootKeys(savedState),
     records: rootKeyRecords,
     save: {
-      changed: ({ roleState }) => saveRootKeys(roleState).then(() => savePendingRootKeys(roleState)),
-      stopping: ({ roleState }) => saveRootKeys(roleState),
+      changed: ({ savedState }) => saveRootKeys(savedState).then(() => savePendingRootKeys(savedState)),
+      stopping: ({ savedState }) => saveRootKeys(savedState),
     },
     restoreOwn: { after: 'xcatd', run: ({ log }) => restoreOwnRootKeys(log) },
-    makePermanent: async (roleState, log) =>
-      (await makeRootKeysPermanent(roleState, log)).map(
+    makePermanent: async (savedState, log) =>
+      (await makeRootKeysPermanent(savedState, log)).map(
         (path) => `root's ssh key is the one that compute nodes accept; this node's previous key is saved as ${path}`,
       ),
   },
 ];
 
 /** Saves what is due on this occasion. One that fails does not keep the others from being saved. @throws the first error. */
-export async function saveRoleFiles(occasion: Occasion, node: ActiveNode): Promise<void> {
+export async function saveStateFiles(occasion: Occasion, node: ActiveNode): Promise<void> {
   const errors: unknown[] = [];
-  for (const { save } of roleFiles) await save?.[occasion]?.(node).catch((error: unknown) => errors.push(error));
+  for (const { save } of savedFiles) await save?.[occasion]?.(node).catch((error: unknown) => errors.push(error));
   if (errors.length > 0) throw errors[0];
 }
 
-function saveFinishedHosts({ site, roleState }: ActiveNode): Promise<unknown> {
-  const { deadline } = roleState;
+function saveFinishedHosts({ site, savedState }: ActiveNode): Promise<unknown> {
+  const { deadline } = savedState;
   return withLockOrTimeout(savingLock, deadline, async () =>
-    saveHostsEntries(site, roleState, await finishedHostsText(deadline)),
+    saveHostsEntries(site, savedState, await readHostsWhenIdle(deadline)),
   );
 }
 
 /** Keeps `master`, which the start may have corrected. */
-async function saveCurrentSite({ site: { master }, roleState }: ActiveNode): Promise<void> {
-  const site = await readSite(roleState.deadline).catch(() => undefined);
-  if (site) await saveSite({ ...site, master }, roleState);
+async function saveCurrentSite({ site: { master }, savedState }: ActiveNode): Promise<void> {
+  const site = await readSite(savedState.deadline).catch(() => undefined);
+  if (site) await saveSite({ ...site, master }, savedState);
 }
 
-function saveFilesWithLock({ services, roleState }: ActiveNode): Promise<void> {
-  return withLockOrTimeout(savingLock, roleState.deadline, () => saveServiceFiles(services, roleState));
+function saveFilesWithLock({ services, savedState }: ActiveNode): Promise<void> {
+  return withLockOrTimeout(savingLock, savedState.deadline, () => saveServiceFiles(services, savedState));
 }
 
-async function saveTime({ services, roleState }: ActiveNode): Promise<void> {
-  if (services.includes('ntp')) await saveTimeConfig(roleState);
+async function saveTime({ services, savedState }: ActiveNode): Promise<void> {
+  if (services.includes('ntp')) await saveTimeConfig(savedState);
 }

@@ -3,17 +3,17 @@ import { run, runOk } from '../../host/programs/run';
 import { startTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
-import { openRoleState } from '../../role-state/role-state';
+import { openSavedState } from '../../role-state/role-state';
 import { flushSharedData } from '../../shared-data/flush';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
 import { unsharedBindConfig } from '../dns/named';
-import { type Running, recallRunning, running } from '../running';
+import { readStartedServices, type StartedState, startedState } from '../running';
 import { serviceNamesOf } from '../selection';
-import { keepClusterLines, keepVirtualNames } from './cluster-names';
-import { saveRoleFiles } from './role-files';
+import { restoreClusterHostLines, restoreVirtualNames } from './cluster-names';
+import { saveStateFiles } from './role-files';
 
-/** Calls `saveChanges` whenever a file has changed that belongs to the role state. */
+/** Calls `saveChanges` whenever a file has changed that belongs to the saved state. */
 export const saveTrigger = 'xcatha-carry.path';
 const saveLimitMs = 100_000;
 /** After this long without a change, a script has probably finished writing /etc/hosts, ms. */
@@ -32,15 +32,15 @@ export async function watchForChanges(site: SiteTable, deadline: Deadline): Prom
   }
 }
 
-/** Saves files of the role state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
+/** Saves files of the saved state that have changed, for the next node. Run by xcatha-carry.service. Returns the exit code. */
 export async function saveChanges(): Promise<number> {
   const deadline = Deadline.in(saveLimitMs);
   const known = restoredResource();
-  const roleState = known && (await openRoleState(known.node, deadline));
-  if (!known || !roleState) return 0;
+  const savedState = known && (await openSavedState(known.node, deadline));
+  if (!known || !savedState) return 0;
   // The monitor of xcat-vip reports a name that stays missing.
-  await succeeds(keepVirtualNames(quietMs, deadline.within(saveLimitMs / 2)));
-  await saveRoleFiles('changed', { site: known.site, services: serviceNamesHere(), roleState });
+  await succeeds(restoreVirtualNames(quietMs, deadline.within(saveLimitMs / 2)));
+  await saveStateFiles('changed', { site: known.site, services: serviceNamesHere(), savedState });
   return 0;
 }
 
@@ -54,13 +54,13 @@ export async function saveCommandResult(say: (line: string) => void, command?: s
     // During a start or stop, the agent saves the local files.
     const known = restoredResource();
     if (!known) return 0;
-    const roleState = await openRoleState(known.node, Deadline.in(saveLimitMs));
-    if (!roleState) throw new Error('this node no longer owns the shared data');
-    if (command === 'makehosts') await keepClusterLines(roleState.deadline);
-    await succeeds(keepVirtualNames(0, roleState.deadline));
-    await saveRoleFiles('command', { site: known.site, services: serviceNamesHere(), roleState });
+    const savedState = await openSavedState(known.node, Deadline.in(saveLimitMs));
+    if (!savedState) throw new Error('this node no longer owns the shared data');
+    if (command === 'makehosts') await restoreClusterHostLines(savedState.deadline);
+    await succeeds(restoreVirtualNames(0, savedState.deadline));
+    await saveStateFiles('command', { site: known.site, services: serviceNamesHere(), savedState });
     // This node needs its own entries when it boots again.
-    await runOk('sync', [hostsFile], { deadline: roleState.deadline, timeoutMs: saveLimitMs });
+    await runOk('sync', [hostsFile], { deadline: savedState.deadline, timeoutMs: saveLimitMs });
     return 0;
   } catch (error) {
     say(messageOf(error));
@@ -68,12 +68,12 @@ export async function saveCommandResult(say: (line: string) => void, command?: s
   }
 }
 
-/** The resource that has restored the role state on this node. */
-function restoredResource(): Running | undefined {
-  const own = running.resources().find((resource) => running.recall(resource)?.hostsRestored);
-  return own === undefined ? undefined : recallRunning(own);
+/** The resource that has restored the saved state on this node. */
+function restoredResource(): StartedState | undefined {
+  const own = startedState.resources().find((resource) => startedState.recall(resource)?.hostsRestored);
+  return own === undefined ? undefined : readStartedServices(own);
 }
 
 function serviceNamesHere(): ServiceName[] {
-  return running.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
+  return startedState.all().flatMap(({ services, idle = [] }) => [...serviceNamesOf(services), ...idle]);
 }

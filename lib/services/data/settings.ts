@@ -16,7 +16,7 @@ export interface Setting {
 export type SettingsReader = (files: ConfigFiles, hosts: ServerReplacements) => Iterable<Setting>;
 
 /** The address that replaces a host. A name may be in any letter case, and end in a dot. */
-export function successorOf(host: string, hosts: ServerReplacements): string | undefined {
+export function replacementAddress(host: string, hosts: ServerReplacements): string | undefined {
   return hosts.get(host.toLowerCase().replace(/\.$/, ''));
 }
 
@@ -61,7 +61,7 @@ export function changedSettings(settings: Iterable<Setting>): Map<string, string
 }
 
 /** The settings that still name a host after their edits, by file: "mn1 in wpad (line 7)". Values are not quoted: they may be secret. */
-export function otherMentions(
+export function remainingHostMentions(
   files: ConfigFiles,
   hosts: ServerReplacements,
   read: SettingsReader,
@@ -75,11 +75,11 @@ export function otherMentions(
     const { path, start } = values[0];
     found.set(path, (found.get(path) ?? new Map<number, string>()).set(start, `${host} in ${name}`));
   }
-  return new Map([...found].map(([path, mentions]) => [path, withLines(files.get(path) ?? '', mentions)]));
+  return new Map([...found].map(([path, mentions]) => [path, withLineNumbers(files.get(path) ?? '', mentions)]));
 }
 
 /** Adds the line to texts, which are given by their position in `content`, in ascending order. */
-export function withLines(content: string, texts: Iterable<readonly [number, string]>): string[] {
+export function withLineNumbers(content: string, texts: Iterable<readonly [number, string]>): string[] {
   let line = 1;
   let lineEnd = content.indexOf('\n');
   return [...texts].map(([position, text]) => {

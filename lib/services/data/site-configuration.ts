@@ -3,9 +3,9 @@ import { resolveLinks } from '../../host/files/atomic-file';
 import {
   type ConfigFiles,
   changedFiles,
-  pathIn,
   readConfigFiles,
   statementsOf,
+  utf8Path,
   writeConfigFiles,
 } from '../../host/files/config-files';
 import { blocksOf } from '../../host/files/config-statements';
@@ -26,10 +26,10 @@ import { iscPartners, iscSettings, iscSubnet } from '../dhcp/isc-conf';
 import { kea } from '../dhcp/kea';
 import { keaSettings, keaSubnet, keaValues, membersOf } from '../dhcp/kea-conf';
 import { namedSettings } from '../dns/listen-on';
-import { absoluteName, furtherPaths, readNamedConf, stockZones, zoneIncludes, zonesIn } from '../dns/named-conf';
+import { absoluteName, nonZonePaths, readNamedConf, stockZones, zoneIncludes, zonesIn } from '../dns/named-conf';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
-import { dhcpServerFile, rejectionOfRewrite, type ServerFile } from './checkers';
+import { checkNewConfig, dhcpServerFile, type ServerFile } from './checkers';
 import { goconserverSettings, readConserverFiles } from './console-conf';
 import { replaceHosts, type SettingsReader } from './settings';
 
@@ -83,7 +83,7 @@ function readNamedSetup(site: SiteTable): Reading {
   const isServing =
     [...files.values()].some(isGeneratedByXcat) || zones.some(({ name }) => name === absoluteName(site.domain ?? ''));
   const isEdited = zones.length > 0 || blocksOf(statementsOf(files), 'forwarders').length > 0;
-  const { places, logs, inputs } = furtherPaths(files);
+  const { places, logs, inputs } = nonZonePaths(files);
   const isInCommonDirectory = (log: string) => commonDirectories.test(dirname(log));
   const isLasting = (path: string) => !isBelow(path, volatile);
   return {
@@ -114,7 +114,7 @@ function readIscSetup(): Reading {
   const isServing = subnets.some(({ ip, prefix }) => here.some((own) => sameNetwork(own, ip, prefix)));
   const leases = statements
     .filter(({ keyword }) => keyword === 'lease-file-name')
-    .map(({ values }) => resolve('/', pathIn(unquoted(values.at(-1)))));
+    .map(({ values }) => resolve('/', utf8Path(unquoted(values.at(-1)))));
   return {
     files: new Map([...files, ...plainFiles([...iscLeases, ...leases])]),
     state: stateOf(isServing, subnets.length + blocksOf(statements, 'host').length > 0),
@@ -130,7 +130,7 @@ function readKeaSetup(): Reading {
   const values = keaValues(files);
   const pathsOf = (owner: string, key: string) =>
     membersOf(values, owner, key)
-      .map((token) => pathIn(unquoted(token)))
+      .map((token) => utf8Path(unquoted(token)))
       .filter((path) => path.startsWith('/'));
   // The package's example has networks in 192.0.0.0/16.
   const isServing = values.flatMap((value) => keaSubnet(value) ?? []).some(({ ip }) => !ip.startsWith('192.0.'));
@@ -167,8 +167,8 @@ function plainFiles(paths: readonly string[]): ConfigFiles {
   return new Map(texts.flatMap(([path, text]) => (text === undefined ? [] : [[path, text]])));
 }
 
-/** The files that these configurations include or name, for `outsidePlaces`. Throws system errors. */
-export function configurationPlaces(
+/** The files that these configurations include or name, for `unsharedPaths`. Throws system errors. */
+export function includedFiles(
   configurations: readonly SiteConfiguration[],
   { bindConfig }: SiteTable,
 ): ConfiguredPath[] {
@@ -196,7 +196,7 @@ export async function rewriteProblem(
   for (const main of rewritten.size > 0 ? mainFiles : []) {
     const own = readConfigFiles(main.path);
     const texts = new Map([...rewritten].filter(([path]) => own.has(path)));
-    const rejection = await rejectionOfRewrite(main, texts, deadline);
+    const rejection = await checkNewConfig(main, texts, deadline);
     if (rejection)
       return `${main.server} would reject ${main.path} with the new addresses (${rejection.cause}): correct the file, and run this again`;
   }
@@ -204,7 +204,7 @@ export async function rewriteProblem(
 }
 
 /** Like readdressedFiles. @throws Error if the server rejects the new texts. */
-export async function acceptedRewrite(
+export async function checkedRewrite(
   configuration: SiteConfiguration,
   exchange: ServerReplacements,
   deadline: Deadline,
@@ -217,7 +217,7 @@ export async function acceptedRewrite(
 
 /**
  * Replaces servers in the configuration of a unit. A running unit is stopped for the change. @throws Failure `unit-stop`, `unit-start`;
- * as acceptedRewrite; system errors.
+ * as checkedRewrite; system errors.
  */
 export async function readdressUnit(
   unit: string,
@@ -227,7 +227,7 @@ export async function readdressUnit(
 ): Promise<void> {
   const current = () => siteConfigurations(site).find(({ service }) => service.units[0] === unit);
   const before = current();
-  if (!before || (await acceptedRewrite(before, exchange, deadline)).size === 0) return;
+  if (!before || (await checkedRewrite(before, exchange, deadline)).size === 0) return;
   const running = before.service.units.filter((each) => unitProcesses(each).length > 0);
   try {
     for (const each of running) await stopUnit(each, deadline, stopMs);

@@ -1,33 +1,33 @@
 import { readHosts } from '../../host/names/hosts-file';
 import type { ActionContext } from '../../ocf/agent';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import { readTable } from '../../xcat/client';
 import { resolvedNames } from '../../xcat/references/addressing';
 import { applyChanges } from '../../xcat/references/change';
-import { hasEntriesByName, wrongInterfaces } from './attributes';
-import { activePlacement } from './placement';
+import { hasPerHostEntries, wrongInterfaces } from './attributes';
+import { activeNodeNics } from './placement';
 
 /**
  * Enters the nodes' interface names in xCAT's tables, at a start or for a joining host. If the nodes have the same names, the tables are
  * read only at the first start and before the DHCP configuration is regenerated. Needs a running xcatd.
  * @throws Failure `xcat-table`, `xcat-change`, `storage-*`.
  */
-export async function adoptInterfaces(
-  roleState: RoleState,
+export async function storeNicsInTables(
+  savedState: SavedState,
   regeneratesDhcp: boolean,
   { node, deadline, log }: Pick<ActionContext, 'node' | 'deadline' | 'log'>,
 ): Promise<void> {
-  const placement = await activePlacement(node, roleState.directory, deadline);
+  const placement = await activeNodeNics(node, savedState.directory, deadline);
   if (!placement) return;
   const { hosts, probed, bridges } = placement;
   const names = hosts.map((host) =>
     [host.node, ...host.addresses.map(({ nic, ip }) => `${nic}=${ip}`).sort()].join(' '),
   );
   const now = [probed, ...bridges, ...names.sort()].join('; ');
-  if (!regeneratesDhcp && now === (await roleState.read('interfaces'))) return;
+  if (!regeneratesDhcp && now === (await savedState.read('interfaces'))) return;
   const read = (table: string) => readTable(table, deadline);
   const tables = { site: await read('site'), networks: await read('networks'), noderes: await read('noderes') };
-  const changes = hasEntriesByName(tables)
+  const changes = hasPerHostEntries(tables)
     ? wrongInterfaces({ ...tables, nodelist: await read('nodelist') }, placement, resolvedNames(readHosts()))
     : wrongInterfaces(tables, placement);
   // One at a time, to keep their order.
@@ -36,5 +36,5 @@ export async function adoptInterfaces(
     // The next start tries again.
     if (edited.length > 0) return;
   }
-  await roleState.write('interfaces', now);
+  await savedState.write('interfaces', now);
 }

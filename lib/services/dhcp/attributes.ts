@@ -1,9 +1,9 @@
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import { splitAlias } from '../../host/network/interfaces';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { wordsOf } from '../../ocf/parameters';
 import { isSet, type Row } from '../../xcat/client';
-import { type Host, hostNaming, type ResolvedNames } from '../../xcat/references/host-naming';
+import { type Host, hostNameTests, type ResolvedNames } from '../../xcat/references/host-naming';
 import { enabledRows, siteValue, type TableRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains, xcatmasterKeyword } from '../../xcat/tables';
 import {
@@ -13,7 +13,7 @@ import {
   wantedDhcpInterfaces,
   wantedDnsInterfaces,
 } from './interfaces';
-import type { Placement } from './placement';
+import type { NodeNics } from './placement';
 
 // The attributes from which xCAT derives an interface or a gateway of the management node.
 
@@ -28,7 +28,7 @@ const interfaceAttributes = ['dhcpinterfaces', 'dnsinterfaces'];
  */
 export function wrongInterfaces(
   tables: TableRows,
-  placement: Placement,
+  placement: NodeNics,
   resolved: ResolvedNames = new Map(),
 ): AttributeChange[] {
   const { hosts, virtual, hostname, probed, bridges, backends } = placement;
@@ -43,10 +43,10 @@ export function wrongInterfaces(
     networks.some((row) => networkContains(row, ip)),
   );
   // An extra virtual address may be in a public network, where DHCP is not wanted.
-  const hasRange = ({ ip }: HeldAddress) => networks.some((row) => networkContains(row, ip) && row.dynamicrange);
+  const hasRange = ({ ip }: NicAddress) => networks.some((row) => networkContains(row, ip) && row.dynamicrange);
   // wrongSiteAttributes reports aliases.
   const value = (siteSetting(tables, 'dhcpinterfaces') || siteSetting(tables, 'dhcpinterface')).replace(/:\d+\b/g, '');
-  const naming = hostNaming(tables, [{ ...main, hostname }, ...extra], resolved);
+  const naming = hostNameTests(tables, [{ ...main, hostname }, ...extra], resolved);
   const layout: InterfaceLayout = { hosts, ip: main.ip, naming, hasServiceNodes: hasServiceNodes(tables) };
   const wanted = wantedDhcpInterfaces(value, {
     ...layout,
@@ -67,7 +67,7 @@ export function wrongInterfaces(
  * Whether an interface attribute has entries for named hosts or groups. Resolving them needs nodelist and /etc/hosts, which grow with the
  * site.
  */
-export function hasEntriesByName(tables: TableRows): boolean {
+export function hasPerHostEntries(tables: TableRows): boolean {
   const parts = interfaceAttributes.flatMap((attribute) => parseInterfaceEntries(siteSetting(tables, attribute)));
   return parts.some(({ whose = '' }) => /[a-z]/i.test(whose));
 }
@@ -76,7 +76,7 @@ export function hasEntriesByName(tables: TableRows): boolean {
  * Gateways that xCAT resolves to the host's own address, also for BMCs and for nodes with static addresses. `<xcatmaster>` stays where it
  * may mean a service node, and on a host that does not forward, where it means no gateway.
  */
-export function wrongGateways(tables: TableRows, { virtual, forwards }: Placement): AttributeChange[] {
+export function wrongGateways(tables: TableRows, { virtual, forwards }: NodeNics): AttributeChange[] {
   if (!forwards || hasServiceNodes(tables)) return [];
   return enabledRows(tables, 'networks').flatMap((row) => {
     const address = virtual.find(({ ip }) => networkContains(row, ip));
@@ -95,7 +95,7 @@ export function withoutVirtualAddresses(
   const ownIn = (row: Row) => addresses.find(({ ip }) => networkContains(row, ip));
   const home = enabledRows(tables, 'networks').filter((row) => networkContains(row, virtual[0].ip));
   const self = home.map(ownIn)[0]?.ip ?? node;
-  const { isVirtual } = hostNaming(tables, virtual, resolved);
+  const { isVirtual } = hostNameTests(tables, virtual, resolved);
   const forSelf = (attribute: string) => {
     const parts = parseInterfaceEntries(siteSetting(tables, attribute));
     if (!parts.some(({ whose = '' }) => wordsOf(whose).some(isVirtual))) return [];

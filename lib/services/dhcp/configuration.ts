@@ -5,7 +5,7 @@ import {
   readConfigFiles,
   writeConfigFiles,
 } from '../../host/files/config-files';
-import { heldAddresses } from '../../host/network/addresses';
+import { nicAddresses } from '../../host/network/addresses';
 import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { virtualAddressIn } from '../../host/network/virtual-address';
 import { unitProcesses } from '../../host/programs/unit-processes';
@@ -13,12 +13,12 @@ import { sharedStorage } from '../../host/storage/storage';
 import { Deadline } from '../../ocf/deadline';
 import { virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
-import { rejectionOfRewrite } from '../data/checkers';
+import { checkNewConfig } from '../data/checkers';
 import { replaceHosts } from '../data/settings';
 import { dhcpUnits, iscConfigurations } from './dhcpd';
 import { iscIdentifiers, iscSettings } from './isc-conf';
 import { keaIdentifiers, keaSettings } from './kea-conf';
-import type { Identify } from './options';
+import type { ServerIdLookup } from './options';
 
 // makedhcp names the host's first address in a network wherever xCAT's tables leave a server open, and both DHCP servers use that address
 // as their identifier, to which clients send renewals. xCAT has no setting for the identifier, and makedhcp -n discards every edit. So
@@ -55,7 +55,7 @@ export function withVirtualAddresses(
     if (changedFiles(files, replaced).size > 0) faults.push(`names ${first?.ip} instead of ${address.ip}`);
     files = replaced;
   }
-  const identify: Identify = (subnet) => {
+  const identify: ServerIdLookup = (subnet) => {
     // Clients behind a relay reach the main address; those on a link without a virtual address may have no route to it.
     const isRelayed = !own.some(({ ip }) => sameNetwork(ip, subnet.ip, subnet.prefix));
     return (virtualAddressIn(subnet, ipv4) ?? (isRelayed ? ipv4[0] : undefined))?.ip;
@@ -76,7 +76,7 @@ export async function correctDhcpConfiguration(asked: string | undefined): Promi
   const virtual = virtualAddressesHere();
   if (virtual.length === 0) return [];
   const deadline = Deadline.in(10_000);
-  const held = await heldAddresses(deadline);
+  const held = await nicAddresses(deadline);
   const backend = asked === 'kea' ? 'kea' : 'isc';
   const { server, paths } = backends[backend];
   const correct = async (path: string): Promise<string[]> => {
@@ -84,7 +84,7 @@ export async function correctDhcpConfiguration(asked: string | undefined): Promi
     const { files, faults, remaining } = withVirtualAddresses(backend, found, virtual, held);
     const lines = remaining.map((fault) => `${path} ${fault}`);
     if (files.size === 0) return lines;
-    const rejection = await rejectionOfRewrite({ server, path }, files, deadline);
+    const rejection = await checkNewConfig({ server, path }, files, deadline);
     // systemd keeps restarting a server with a bad file, so this also runs while makedhcp or an administrator repairs it.
     const current = readConfigFiles(path);
     if ([...files.keys()].some((file) => current.get(file) !== found.get(file))) return correct(path);
@@ -109,7 +109,7 @@ export async function runningDhcp(directory: string, deadline: Deadline): Promis
   for (const backend of ['isc', 'kea'] as const) {
     const [unit] = dhcpUnits(backend);
     if (unit === undefined || unitProcesses(unit).length === 0) continue;
-    const held = await heldAddresses(deadline);
+    const held = await nicAddresses(deadline);
     const faults: string[] = [];
     for (const path of backends[backend].paths) {
       // A child reads first, in case the storage hangs.

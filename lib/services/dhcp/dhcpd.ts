@@ -11,7 +11,7 @@ import {
   unitNames,
 } from '../../xcat/distribution';
 import { installedVersion } from '../../xcat/layout';
-import { hookCommand, installedUnits, mainFileAmong, type Service } from '../service';
+import { firstExistingConfig, hookCommand, installedUnits, type Service } from '../service';
 import { kea } from './kea';
 
 const iscUnit: UnitNames = {
@@ -47,7 +47,7 @@ export const dhcpd: Service = {
   },
   generator: {
     writes: ['/etc/dhcp/dhcpd.conf', '/etc/dhcp/dhcpd6.conf', ...singleFiles, ...kea.files],
-    mainFiles: (units) => (isIsc(units) ? mainFileAmong('dhcpd', iscConfigurations) : kea.mainFiles(units)),
+    mainFiles: (units) => (isIsc(units) ? firstExistingConfig('dhcpd', iscConfigurations) : kea.mainFiles(units)),
     otherFiles: (units) => (isIsc(units) ? singleFiles : []),
     before: [['makedhcp', '-n']],
     after: [['makedhcp', '-a']],
@@ -104,13 +104,13 @@ export function dhcpUnits(backend: DhcpBackend): string[] {
 const omapi = { host: '127.0.0.1', port: 7911 };
 
 /** Queries both DHCP servers on the control ports that xCAT's commands use. */
-export function askControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof probeSocket>> | undefined)[]> {
+export function probeControlPorts(limitMs: number): Promise<(Awaited<ReturnType<typeof probeSocket>> | undefined)[]> {
   return Promise.all([probeSocket(omapi, '', limitMs), kea.ask(limitMs)]);
 }
 
 /** Returns a failure if the server does not answer. A server without a control port cannot be checked. */
 async function hangProblem(_site: SiteTable, deadline: Deadline): Promise<Failure | undefined> {
-  if (!(await askControlPorts(deadline.limit(deadline.remaining()))).includes('silent')) return undefined;
+  if (!(await probeControlPorts(deadline.limit(deadline.remaining()))).includes('silent')) return undefined;
   return new Failure('dhcp-silent', 'dhcpd accepts connections of makedhcp and does not answer');
 }
 

@@ -36,7 +36,7 @@ export interface Renaming {
   readonly result: ConfiguredInterfaces;
 }
 
-export function interfacesHere(): Interfaces {
+export function localInterfaces(): Interfaces {
   const addresses = Object.entries(networkInterfaces()).flatMap(([name, infos = []]) =>
     infos
       .filter(({ family, internal }) => family === 'IPv4' && !internal)

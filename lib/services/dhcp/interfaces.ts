@@ -2,7 +2,7 @@ import { splitAlias } from '../../host/network/interfaces';
 import { sameNetwork } from '../../host/network/ip-address';
 import { wordsOf } from '../../ocf/parameters';
 import type { OwnAddress } from '../../xcat/records/node-record';
-import type { Host, HostNaming } from '../../xcat/references/host-naming';
+import type { Host, HostNameTests } from '../../xcat/references/host-naming';
 
 // The values of site.dhcpinterfaces and site.dnsinterfaces with which xCAT serves the same networks on every node of the cluster.
 
@@ -31,7 +31,7 @@ export interface InterfaceLayout {
   readonly hosts: readonly [Host, ...Host[]];
   /** The main virtual address. */
   readonly ip: string;
-  readonly naming: HostNaming;
+  readonly naming: HostNameTests;
   /** An entry without a host applies to service nodes too. */
   readonly hasServiceNodes: boolean;
 }

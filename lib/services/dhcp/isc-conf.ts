@@ -12,15 +12,15 @@ import {
 } from '../../host/files/config-tokens';
 import { hexDigits, type Network, prefixLength } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { type Setting, successorOf } from '../data/settings';
+import { replacementAddress, type Setting } from '../data/settings';
 import {
-  type Identify,
   identifierOption,
   isServerOption,
   type MissingIdentifier,
   replacedServers,
-  withListedServers,
-  withLocationServers,
+  replaceListedServers,
+  replaceUrlServers,
+  type ServerIdLookup,
 } from './options';
 
 // The configuration and the leases of ISC dhcpd.
@@ -51,7 +51,7 @@ export function* iscSettings(files: ConfigFiles, hosts: ServerReplacements): Gen
     else if (name === 'filename' || optionKeywords.includes(statement.keyword))
       edits = values
         .filter(isQuoted)
-        .flatMap((value) => requoted(value, withLocationServers(name, unquoted(value), hosts)));
+        .flatMap((value) => requoted(value, replaceUrlServers(name, unquoted(value), hosts)));
     yield { name, values, edits };
   }
 }
@@ -91,14 +91,14 @@ function serverInExpression(name: string, token: Token, hosts: ServerReplacement
   };
   if (!isQuoted(token))
     return (
-      successorOf(token.text, hosts) ??
+      replacementAddress(token.text, hosts) ??
       token.text.replace(
         /\b[\da-f]{1,2}(?::[\da-f]{1,2}){3}\b/gi,
         (hex) => encoded(hex.split(':').map((byte) => Number.parseInt(byte, 16))) ?? hex,
       )
     );
   const text = unquoted(token);
-  const replaced = withLocationServers(name, withListedServers(text, hosts), hosts);
+  const replaced = replaceUrlServers(name, replaceListedServers(text, hosts), hosts);
   return encoded([...Buffer.from(text, 'latin1')]) ?? (replaced === text ? token.text : `"${replaced}"`);
 }
 
@@ -108,7 +108,7 @@ export function iscSubnet({ keyword, values: [net, , mask], open }: Statement): 
 }
 
 /** The subnets that neither have nor inherit a server identifier. */
-export function iscIdentifiers(files: ConfigFiles, identify: Identify): MissingIdentifier[] {
+export function iscIdentifiers(files: ConfigFiles, identify: ServerIdLookup): MissingIdentifier[] {
   const statements = statementsOf(files);
   const own = statements.filter((one) => ['server-identifier', identifierOption].includes(assignmentOf(one).name));
   // The global scope is `undefined`.

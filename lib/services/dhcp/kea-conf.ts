@@ -11,15 +11,15 @@ import {
 } from '../../host/files/config-tokens';
 import type { Network } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { type Setting, successorOf } from '../data/settings';
+import { replacementAddress, type Setting } from '../data/settings';
 import {
-  type Identify,
   identifierOption,
   isServerOption,
   type MissingIdentifier,
   optionNames,
-  withListedServers,
-  withLocationServers,
+  replaceListedServers,
+  replaceUrlServers,
+  type ServerIdLookup,
 } from './options';
 
 // Kea's configuration: JSON with comments and includes.
@@ -124,9 +124,9 @@ export function* keaSettings(files: ConfigFiles, hosts: ServerReplacements): Gen
     const isDnsServer = key === 'ip-address' && ['dns-servers', 'DhcpDdns'].includes(parent?.key ?? '');
     if (clientSettings.includes(name) && !isDnsServer && parent?.key !== 'relay') continue;
     let text = unquoted(token);
-    if (isDnsServer || isServerOption(name) || serverKeys.includes(key)) text = withListedServers(text, hosts);
-    if (key === 'data' || key === 'boot-file-name') text = withLocationServers(name, text, hosts);
-    if (key === 'interfaces') text = text.replace(/(?<=\/).+/, (ip) => successorOf(ip, hosts) ?? ip);
+    if (isDnsServer || isServerOption(name) || serverKeys.includes(key)) text = replaceListedServers(text, hosts);
+    if (key === 'data' || key === 'boot-file-name') text = replaceUrlServers(name, text, hosts);
+    if (key === 'interfaces') text = text.replace(/(?<=\/).+/, (ip) => replacementAddress(ip, hosts) ?? ip);
     yield { name, values: [token], edits: requoted(token, text) };
   }
 }
@@ -144,7 +144,7 @@ export function keaSubnet(object: KeaValue | undefined): Network | undefined {
 }
 
 /** The subnets that neither have nor inherit a server identifier. */
-export function keaIdentifiers(files: ConfigFiles, identify: Identify): MissingIdentifier[] {
+export function keaIdentifiers(files: ConfigFiles, identify: ServerIdLookup): MissingIdentifier[] {
   const values = keaValues(files);
   const lists = values.filter(({ key, token }) => key === 'option-data' && token.text === '[');
   const own = lists.filter(({ children }) => children.some((option) => nameOfOption(option) === identifierOption));

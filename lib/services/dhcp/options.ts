@@ -1,7 +1,7 @@
 import type { Edit } from '../../host/files/config-tokens';
 import type { Network } from '../../host/network/ip-address';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import { successorOf } from '../data/settings';
+import { replacementAddress } from '../data/settings';
 
 // Where the options of DHCP name a server. ISC dhcpd and Kea use the same names.
 
@@ -41,14 +41,14 @@ const urlHost = /(\b(?:http|t?ftp|nfs):(?:\\?\/){2}(?:[^\s/@]+@)?)([\w.-]+)/gi;
 const rootHost = /^((?:nfs4?:|iscsi:(?:[^\s@]+@)?)?)([\w.-]+)(?=:)/i;
 
 /** Replaces the server of URLs and root paths in the text of the setting `name`. */
-export function withLocationServers(name: string, text: string, hosts: ServerReplacements): string {
-  const replace = (_all: string, before: string, host: string) => before + (successorOf(host, hosts) ?? host);
+export function replaceUrlServers(name: string, text: string, hosts: ServerReplacements): string {
+  const replace = (_all: string, before: string, host: string) => before + (replacementAddress(host, hosts) ?? host);
   return (name.endsWith('root-path') ? text.replace(rootHost, replace) : text).replace(urlHost, replace);
 }
 
 /** Replaces hosts in a list of servers. An entry becomes undefined if the replacement would make it a duplicate. */
 export function replacedServers(servers: readonly string[], hosts: ServerReplacements): (string | undefined)[] {
-  const successors = servers.map((server) => successorOf(server, hosts));
+  const successors = servers.map((server) => replacementAddress(server, hosts));
   const replaced = servers.map((server, at) => successors[at] ?? server);
   return replaced.map((server, at) =>
     successors.includes(server) && replaced.indexOf(server) < at ? undefined : server,
@@ -56,7 +56,7 @@ export function replacedServers(servers: readonly string[], hosts: ServerReplace
 }
 
 /** Like replacedServers, for a text with commas. */
-export function withListedServers(text: string, hosts: ServerReplacements): string {
+export function replaceListedServers(text: string, hosts: ServerReplacements): string {
   const entries = text.split(',');
   const servers = replacedServers(
     entries.map((entry) => entry.trim()),
@@ -71,7 +71,7 @@ export function withListedServers(text: string, hosts: ServerReplacements): stri
 }
 
 /** Returns the server identifier for a subnet, if it needs one. */
-export type Identify = (subnet: Network) => string | undefined;
+export type ServerIdLookup = (subnet: Network) => string | undefined;
 
 /** A subnet that lacks its server identifier, with the edit that adds it, if there is a place for it. */
 export interface MissingIdentifier {

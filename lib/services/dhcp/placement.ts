@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { readLocalFile } from '../../host/files/local-file';
-import { type HeldAddress, heldAddresses } from '../../host/network/addresses';
+import { type NicAddress, nicAddresses } from '../../host/network/addresses';
 import { splitAlias } from '../../host/network/interfaces';
 import { isIPv4 } from '../../host/network/ip-address';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { claimantFor } from '../../shared-data/owner';
+import { actionOwnerId } from '../../shared-data/owner';
 import { hostnamesOf, vipState, virtualAddressesHere } from '../../vip/state';
 import type { DhcpBackend } from '../../xcat/distribution';
 import { nodeRecordFile } from '../../xcat/records/node-record';
@@ -14,7 +14,7 @@ import type { PairAddresses } from '../../xcat/references/host-naming';
 import { chooseDhcp } from './dhcpd';
 
 /** The interfaces of the cluster's nodes, as xCAT sees them while this node is active. */
-export interface Placement extends PairAddresses {
+export interface NodeNics extends PairAddresses {
   /** The interface or alias on which xcatprobe finds the main address. */
   readonly probed: string;
   /** The bridges that makedhcp recognises: none without brctl. */
@@ -29,19 +29,19 @@ export interface Placement extends PairAddresses {
  * is included only if it is in `expected`.
  * @throws Failure `storage-*`, or as runOk.
  */
-export async function readPlacement(
+export async function readNodeNics(
   { node, directory, hostname }: { node: string; directory: string; hostname?: string | undefined },
-  virtual: Placement['virtual'],
+  virtual: NodeNics['virtual'],
   deadline: Deadline,
   expected: readonly string[] = [],
-): Promise<Placement> {
+): Promise<NodeNics> {
   const peers = corosyncNodes().flatMap(({ name }) => (name === undefined || name === node ? [] : [name]));
   const hostOf = async (peer: string) => ({
     node: peer,
     addresses: (await nodeRecordFile(directory, peer).read(deadline))?.addresses ?? [],
   });
   const [held, listing, others] = await Promise.all([
-    heldAddresses(deadline),
+    nicAddresses(deadline),
     run('ip', ['-4', '-o', 'address'], { deadline, timeoutMs: 5000 }),
     Promise.all(peers.map(hostOf)),
   ]);
@@ -62,15 +62,15 @@ export async function readPlacement(
   };
 }
 
-/** Returns the placement for the virtual addresses that are started on this node, or undefined if none is. @throws as readPlacement. */
-export async function activePlacement(
+/** Returns the placement for the virtual addresses that are started on this node, or undefined if none is. @throws as readNodeNics. */
+export async function activeNodeNics(
   node: string | undefined,
   directory: string,
   deadline: Deadline,
-): Promise<Placement | undefined> {
+): Promise<NodeNics | undefined> {
   const [main, ...extra] = virtualAddressesHere();
   const [hostname] = hostnamesOf(vipState.all());
-  return main && readPlacement({ node: claimantFor(node).node, directory, hostname }, [main, ...extra], deadline);
+  return main && readNodeNics({ node: actionOwnerId(node).node, directory, hostname }, [main, ...extra], deadline);
 }
 
 /** Whether IP forwarding is on, in which case xCAT treats this host as a router. Throws system errors. */
@@ -79,7 +79,7 @@ export function forwardsPackets(): boolean {
 }
 
 /** xcatprobe takes the label of the first line of `ip -4 -o address` that contains site.master, even as part of a longer address. */
-export function probedInterface(listing: string, { ip, nic, label }: HeldAddress): string {
+export function probedInterface(listing: string, { ip, nic, label }: NicAddress): string {
   const line = listing.split('\n').find((each) => each.includes(ip));
   const name = line?.split('\\')[0]?.trim().split(/\s+/).at(-1);
   return name !== undefined && splitAlias(name).nic === nic ? name : (label ?? nic);

@@ -9,15 +9,15 @@ import { blocksOf, childOf, type Statement, statementText } from '../../host/fil
 import { type Edit, insertionAfter, unquoted } from '../../host/files/config-tokens';
 import { lineWords } from '../../host/files/text-file';
 import { namesInLine, readHosts } from '../../host/names/hosts-file';
-import { heldAddresses } from '../../host/network/addresses';
+import { nicAddresses } from '../../host/network/addresses';
 import { isIPv4, type Network, sameNetwork } from '../../host/network/ip-address';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { virtualAddressesHere } from '../../vip/state';
 import type { SiteTable } from '../../xcat/client';
-import { rejectionOfRewrite } from '../data/checkers';
+import { checkNewConfig } from '../data/checkers';
 import { parseInterfaceEntries } from '../dhcp/interfaces';
-import { running } from '../running';
+import { startedState } from '../running';
 import { missingListeners, repeatedListeners, sourceOptions } from './listen-on';
 import { networkOf, readNamedConf } from './named-conf';
 
@@ -144,7 +144,7 @@ export async function dnsCorrections(site: DnsSettings, deadline: Deadline): Pro
   const virtual = virtualAddressesHere();
   let nics: readonly string[] = [];
   if (site.dnsInterfaces && virtual.length > 1) {
-    const own = (await heldAddresses(deadline)).map(({ ip }) => ip);
+    const own = (await nicAddresses(deadline)).map(({ ip }) => ip);
     nics = dnsInterfacesOf(site.dnsInterfaces, own, readHosts());
   }
   const chosen = virtual.filter(({ nic }) => nics.includes(nic));
@@ -158,7 +158,7 @@ export async function correctDnsConfiguration(site: DnsSettings, deadline: Deadl
   const corrected = await dnsCorrections(site, deadline);
   if (corrected.size === 0) return [];
   const [main = ''] = readNamedConf(site).keys();
-  const rejection = await rejectionOfRewrite({ server: 'named', path: main }, corrected, deadline);
+  const rejection = await checkNewConfig({ server: 'named', path: main }, corrected, deadline);
   if (rejection) return [`${main} is left as it is, without the virtual addresses: ${rejection.cause}`];
   await writeConfigFiles(corrected);
   return [...corrected.keys()].map((path) => `updated the virtual addresses in ${path}`);
@@ -166,5 +166,5 @@ export async function correctDnsConfiguration(site: DnsSettings, deadline: Deadl
 
 /** Run by named's unit as ExecStartPre. */
 export function correctRunningDns(): Promise<string[]> {
-  return correctDnsConfiguration(running.all()[0]?.site ?? {}, Deadline.in(10_000));
+  return correctDnsConfiguration(startedState.all()[0]?.site ?? {}, Deadline.in(10_000));
 }

@@ -30,11 +30,11 @@ export async function recordsNamingHosts(
     if (dump?.code === 0) records.push(recordsIn(dump.stdout));
     else unread.push(name);
   }
-  return { records: pointingToHosts(records.flat(), zones, hosts), unread };
+  return { records: recordsPointingToHosts(records.flat(), zones, hosts), unread };
 }
 
 /** Leaves out the hosts' own names, and the name servers of xCAT's dynamic zones, which follow the management node. */
-export function pointingToHosts(
+export function recordsPointingToHosts(
   records: readonly DnsRecord[],
   zones: readonly Pick<Zone, 'name' | 'updateKeys'>[],
   hosts: ServerReplacements,

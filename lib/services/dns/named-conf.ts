@@ -1,5 +1,11 @@
 import { dirname, resolve } from 'node:path';
-import { type ConfigFiles, pathIn, readConfigFiles, readIncluding, statementsOf } from '../../host/files/config-files';
+import {
+  type ConfigFiles,
+  readConfigFiles,
+  readWithIncludes,
+  statementsOf,
+  utf8Path,
+} from '../../host/files/config-files';
 import { blocksOf, childOf, type Statement } from '../../host/files/config-statements';
 import { unquoted } from '../../host/files/config-tokens';
 import type { Network } from '../../host/network/ip-address';
@@ -32,7 +38,7 @@ export function zonesIn(files: ConfigFiles) {
     return {
       /** In lower case, with the final dot. */
       name: absoluteName(unquoted(zone.values[0])),
-      file: file ? resolve(directory, pathIn(file)) : undefined,
+      file: file ? resolve(directory, utf8Path(file)) : undefined,
       isPrimary,
       /** named writes the file and a journal: the zone is dynamic, or transferred from another server. */
       isWritten:
@@ -52,19 +58,19 @@ export function zoneIncludes(zones: readonly Zone[], files: ConfigFiles): string
   const own = new Set(zones.flatMap(({ file }) => file ?? []));
   const includesOf = (text: string) =>
     [...text.matchAll(/^\$INCLUDE\s+(?:"([^"]+)"|([^\s;]+))/gim)].map(([, quoted, plain = '']) =>
-      resolve(directory, pathIn(quoted ?? plain)),
+      resolve(directory, utf8Path(quoted ?? plain)),
     );
-  return Array.from(readIncluding([...own], includesOf), ([path]) => path).filter((path) => !own.has(path));
+  return Array.from(readWithIncludes([...own], includesOf), ([path]) => path).filter((path) => !own.has(path));
 }
 
 /** What named uses beside its zones: the directories that hold its state, its log files, and what it only needs to find. */
-export function furtherPaths(files: ConfigFiles): Record<'places' | 'logs' | 'inputs', string[]> {
+export function nonZonePaths(files: ConfigFiles): Record<'places' | 'logs' | 'inputs', string[]> {
   const statements = statementsOf(files);
   const directory = workingDirectory(files, statements);
   const pathsOf = (keywords: readonly string[], block?: string) =>
     statements
       .filter(({ keyword, parent }) => keywords.includes(keyword) && (!block || parent?.keyword === block))
-      .map(({ values }) => resolve(directory, pathIn(unquoted(values[0]))));
+      .map(({ values }) => resolve(directory, utf8Path(unquoted(values[0]))));
   return {
     places: [
       ...pathsOf(['key-directory', 'managed-keys-directory', 'new-zones-directory']),
@@ -77,7 +83,7 @@ export function furtherPaths(files: ConfigFiles): Record<'places' | 'logs' | 'in
 
 export function workingDirectory(files: ConfigFiles, statements = statementsOf(files)): string {
   const [main = '/'] = files.keys();
-  return resolve('/', pathIn(valueIn(blocksOf(statements, 'options')[0], 'directory')) || dirname(main));
+  return resolve('/', utf8Path(valueIn(blocksOf(statements, 'options')[0], 'directory')) || dirname(main));
 }
 
 /** The keys by name in lower case, each as nsupdate's command `key` takes it. */

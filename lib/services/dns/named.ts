@@ -1,13 +1,13 @@
 import { isBelow } from '../../host/files/paths';
 import { askNameServer } from '../../host/network/service-requests';
-import { hasThreadIn } from '../../host/programs/processes';
+import { anyThreadIs } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { type Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { currentAttachments } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
-import { hookCommand, mainFileAmong, runBy, type Service } from '../service';
+import { firstExistingConfig, hookCommand, type Service, unitFields } from '../service';
 import { makednsMark, namedConfigurations } from './main-files';
 import type { ZoneAnswer } from './own-zone';
 
@@ -22,7 +22,7 @@ const settlingMs = 8000;
 const loadingMs = 2000;
 
 export const named: Service = {
-  ...runBy({ debian: ['named', 'bind9'], redHat: ['named'], suse: ['named'], unknown: ['named', 'bind9'] }),
+  ...unitFields({ debian: ['named', 'bind9'], redHat: ['named'], suse: ['named'], unknown: ['named', 'bind9'] }),
   family: 'network',
   supervisor: 'systemd',
   critical: true,
@@ -46,7 +46,7 @@ export const named: Service = {
   }),
   generator: {
     writes: configurations,
-    mainFiles: (_units, site) => mainFileAmong('named', namedConfigurations(site)),
+    mainFiles: (_units, site) => firstExistingConfig('named', namedConfigurations(site)),
     before: [['makedns', '-n']],
     unfinishedMark: makednsMark,
     impossibleReason: ({ domain }) =>
@@ -83,7 +83,7 @@ async function answerProblem(
   const { askForZone } = await import('./own-zone.js');
   const settling = deadline.within(settlingMs);
   // On a slow host, loading the zones takes longer.
-  const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => hasThreadIn(pid, 'R')));
+  const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => anyThreadIs(pid, 'R')));
   const isFinal = (found: ZoneAnswer) =>
     found === 'served' || found === 'foreign' || (settling.passed() && !isLoading());
   const answer = await pollUntil(() => askForZone(master, domain, deadline.remaining()), isFinal, deadline, 20);

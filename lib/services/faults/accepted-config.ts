@@ -1,26 +1,26 @@
 import { join } from 'node:path';
-import { withFields } from '../../host/files/json';
+import { ifValid } from '../../host/files/json';
 import { withLockOrTimeout } from '../../host/lock';
 import { bootId } from '../../host/run-state';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
-import { newKeptDirectory, runOnStorage } from '../data/directories';
-import { afterMove, formerHostsFor } from '../data/peer-addresses';
-import { accountsOf, dataOf, saveServiceFiles } from '../data/record';
+import { newArchiveDirectory, runOnStorage } from '../data/directories';
+import { formerHostsFor, readdressConfig } from '../data/peer-addresses';
+import { accountsOf, saveServiceFiles, serviceDataPaths } from '../data/record';
 import { restoreFile } from '../data/restore';
 import {
   type ConfiguredInterfaces,
   configuredInterfaces,
-  interfacesHere,
+  localInterfaces,
   renamingFor,
   withRenamedInterfaces,
 } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
-import type { Configuration, Files } from './configuration';
-import { note, notesOf } from './notes';
+import type { Configuration, FileTexts } from './configuration';
+import { cacheDiagnosis, diagnosesOf } from './notes';
 
-/** The copy, in the role state, of the last configuration that a service has accepted. */
+/** The copy, in the saved state, of the last configuration that a service has accepted. */
 export interface AcceptedConfig extends ConfiguredInterfaces, Pick<Configuration, 'files' | 'digest'> {
   readonly unit: string | undefined;
   /** The boot id of the node that last ran the service. A start under another one is a takeover. */
@@ -28,11 +28,11 @@ export interface AcceptedConfig extends ConfiguredInterfaces, Pick<Configuration
 }
 
 /** Undefined if there is none for this server program, as just after an upgrade of xcatha. @throws Failure `storage-*`. */
-export async function readAccepted(
+export async function readAcceptedConfig(
   { name, units }: ServiceInstance,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<AcceptedConfig | undefined> {
-  const accepted = withFields<AcceptedConfig>(await roleState.read(`accepted-${name}`), {
+  const accepted = ifValid<AcceptedConfig>(await savedState.read(`accepted-${name}`), {
     files: 'object',
     digest: 'string',
     boot: 'string',
@@ -41,44 +41,44 @@ export async function readAccepted(
 }
 
 /** @throws Failure `storage-*`. */
-export function saveAccepted(
+export function saveAcceptedConfig(
   { name, units: [unit] }: ServiceInstance,
   { files, digest }: Configuration,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<void> {
-  const interfaces = name === 'dhcpd' ? configuredInterfaces(Object.values(files), interfacesHere()) : {};
+  const interfaces = name === 'dhcpd' ? configuredInterfaces(Object.values(files), localInterfaces()) : {};
   const accepted: AcceptedConfig = { unit, boot: bootId(), digest, ...interfaces, files };
   // A monitor and the unit's hook may save at the same time.
-  return withLockOrTimeout('/run/xcatha-accepting.lock', roleState.deadline, () =>
-    roleState.write(`accepted-${name}`, accepted),
+  return withLockOrTimeout('/run/xcatha-accepting.lock', savedState.deadline, () =>
+    savedState.write(`accepted-${name}`, accepted),
   );
 }
 
 /** Returns the accepted files with this node's interfaces and addresses; none if they do not fit it. @throws Failure `storage-*`. */
-export async function adaptedFiles(
+export async function acceptedFilesForNode(
   { name }: ServiceInstance,
   accepted: AcceptedConfig,
   { master }: SiteTable,
-  roleState: RoleState,
-): Promise<Files> {
-  const data = await dataOf(name, roleState);
-  const renaming = renamingFor(accepted, interfacesHere());
+  savedState: SavedState,
+): Promise<FileTexts> {
+  const data = await serviceDataPaths(name, savedState);
+  const renaming = renamingFor(accepted, localInterfaces());
   if (!data || !renaming) return {};
-  const hosts = await formerHostsFor(master, roleState);
+  const hosts = await formerHostsFor(master, savedState);
   const adapted = Object.entries(accepted.files).map(([path, former]) => {
     const text = withRenamedInterfaces(former, renaming);
-    return [path, data.namesNode?.includes(path) ? afterMove(text, hosts, name) : text];
+    return [path, data.namesNode?.includes(path) ? readdressConfig(text, hosts, name) : text];
   });
   return Object.fromEntries(adapted);
 }
 
 /** Copies the files that differ from `wanted` to a new directory. Returns it, and their texts. @throws Failure `storage-*`. */
-export async function keepEdits(
+export async function backUpEdits(
   { name }: ServiceInstance,
-  wanted: Files,
-  { directory, storage }: RoleState,
-): Promise<{ readonly kept: string; readonly edits: Files }> {
-  const kept = newKeptDirectory(directory, name);
+  wanted: FileTexts,
+  { directory, storage }: SavedState,
+): Promise<{ readonly kept: string; readonly edits: FileTexts }> {
+  const kept = newArchiveDirectory(directory, name);
   const edits: Record<string, string> = {};
   for (const [path, text] of Object.entries(wanted)) {
     const found = await storage.read(path);
@@ -97,9 +97,9 @@ interface KeptEdit {
 }
 
 /** Returns the edits that still have a copy which differs from the file in use, or, without paths, their directory. @throws Failure `storage-*`. */
-export async function readKeptEdits(name: ServiceName, roleState: RoleState): Promise<KeptEdit[]> {
-  const { storage } = roleState;
-  const stored = await roleState.read(`kept-${name}`);
+export async function readEditBackups(name: ServiceName, savedState: SavedState): Promise<KeptEdit[]> {
+  const { storage } = savedState;
+  const stored = await savedState.read(`kept-${name}`);
   const open = new Set<KeptEdit>();
   for (const edit of Array.isArray(stored) ? (stored as KeptEdit[]) : []) {
     if (edit.paths.length === 0 && (await storage.kinds([edit.kept]))[0] !== 'absent') open.add(edit);
@@ -112,25 +112,25 @@ export async function readKeptEdits(name: ServiceName, roleState: RoleState): Pr
 }
 
 /** @throws Failure `storage-*`. */
-export function saveKeptEdits(name: ServiceName, edits: readonly KeptEdit[], roleState: RoleState): Promise<void> {
-  return roleState.write(`kept-${name}`, edits);
+export function saveEditBackups(name: ServiceName, edits: readonly KeptEdit[], savedState: SavedState): Promise<void> {
+  return savedState.write(`kept-${name}`, edits);
 }
 
 /** Has the monitors report the edits that have not been dealt with, and forgets the others. @throws Failure `storage-*`. */
-export async function noteKeptEdits(name: ServiceName, roleState: RoleState, resource: string): Promise<void> {
-  const { message: notice = '', kept } = notesOf(resource)[name]?.replaced ?? {};
-  if (kept) await saveKeptEdits(name, [{ message: notice, kept, paths: [] }], roleState);
-  if (!(await roleState.read(`kept-${name}`))) return note(resource, name, { replaced: undefined });
-  const edits = await readKeptEdits(name, roleState);
-  await (edits.length > 0 ? saveKeptEdits(name, edits, roleState) : roleState.remove(`kept-${name}`));
+export async function reportEditBackups(name: ServiceName, savedState: SavedState, resource: string): Promise<void> {
+  const { message: notice = '', kept } = diagnosesOf(resource)[name]?.replaced ?? {};
+  if (kept) await saveEditBackups(name, [{ message: notice, kept, paths: [] }], savedState);
+  if (!(await savedState.read(`kept-${name}`))) return cacheDiagnosis(resource, name, { replaced: undefined });
+  const edits = await readEditBackups(name, savedState);
+  await (edits.length > 0 ? saveEditBackups(name, edits, savedState) : savedState.remove(`kept-${name}`));
   const message = edits.map((edit) => edit.message).join('; ');
-  note(resource, name, { replaced: message ? { message } : undefined });
+  cacheDiagnosis(resource, name, { replaced: message ? { message } : undefined });
 }
 
 /** Replaces configuration files of a service, each atomically. @throws Failure `storage-*`; system errors. */
-export async function installFiles({ name }: ServiceInstance, files: Files, roleState: RoleState): Promise<void> {
-  const { storage } = roleState;
-  const data = await dataOf(name, roleState);
+export async function installFiles({ name }: ServiceInstance, files: FileTexts, savedState: SavedState): Promise<void> {
+  const { storage } = savedState;
+  const data = await serviceDataPaths(name, savedState);
   if (!data) return;
   const accounts = accountsOf(data);
   const [group = 0] = Object.values(accounts.groups);
@@ -146,5 +146,5 @@ export async function installFiles({ name }: ServiceInstance, files: Files, role
     const { stdout: target } = await storage.run(['/usr/bin/realpath', '--', path]);
     await storage.write(target.trimEnd() || path, text);
   }
-  await saveServiceFiles([name], roleState);
+  await saveServiceFiles([name], savedState);
 }

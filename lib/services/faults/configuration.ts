@@ -10,30 +10,30 @@ import { errorLine } from '../../host/programs/error-line';
 import { findProcesses } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
-import { notAttached } from '../../host/storage/attachment';
+import { detachedPaths } from '../../host/storage/attachment';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, type Problem } from '../../ocf/failure';
-import { attachedSet, currentAttachments } from '../../xcat/attached';
+import { currentAttachments, usedDataSet } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
 import { checkConfiguration, type ServerFile } from '../data/checkers';
 import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
-import { running } from '../running';
+import { startedState } from '../running';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
-import type { ServiceNotes } from './notes';
+import type { CachedDiagnosis } from './notes';
 
 /** The texts of files by path. */
-export type Files = Readonly<Record<string, string>>;
+export type FileTexts = Readonly<Record<string, string>>;
 
 /** The files that configure a service and follow the active node. Leases and zone data are not among them. */
 export type Configuration = Readonly<ReturnType<typeof configurationOf>>;
 
 /** What the deep monitor has found out about the configuration of a service that works. */
-export interface Review {
+export interface ConfigReview {
   readonly objection?: Problem | undefined;
-  readonly refusal?: ServiceNotes['refusal'];
+  readonly refusal?: CachedDiagnosis['refusal'];
   /** The configuration, if the server has accepted it and it has changed since the last review. */
   readonly accepted?: Configuration | undefined;
 }
@@ -49,7 +49,7 @@ export async function readConfiguration(
   site: SiteTable,
   deadline: Deadline,
 ): Promise<Configuration | undefined> {
-  const directory = attachedSet()?.directory;
+  const directory = usedDataSet()?.directory;
   if (directory === undefined || !catalogue[service.name].generator) return undefined;
   const command = selfCommand(['read-config', JSON.stringify([{ name: service.name, units: service.units }, site])]);
   const { stdout } = await sharedStorage(directory, deadline, limitMs).run(command);
@@ -59,9 +59,11 @@ export async function readConfiguration(
 
 /** Whether a lost mount or link has uncovered this node's own version of a file. */
 function isDetached({ files, mainFiles }: Configuration, directory: string): boolean {
-  const ofServices = running.resources().flatMap((resource) => running.recall(resource)?.attachedDirectories ?? []);
+  const ofServices = startedState
+    .resources()
+    .flatMap((resource) => startedState.recall(resource)?.attachedDirectories ?? []);
   // A directory that is a symbolic link is attached at its target, and its source has the link's name.
-  const lost = notAttached([...ofServices, ...currentAttachments()]).flatMap(({ path, source }) => [
+  const lost = detachedPaths([...ofServices, ...currentAttachments()]).flatMap(({ path, source }) => [
     path,
     source.slice(directory.length),
   ]);
@@ -69,7 +71,7 @@ function isDetached({ files, mainFiles }: Configuration, directory: string): boo
 }
 
 /** The main function of that child. Throws system errors. */
-export function serveConfiguration(request: string): string {
+export function configReaderMain(request: string): string {
   const [service, site] = JSON.parse(request) as [ServiceInstance, SiteTable];
   return JSON.stringify(configurationOf(service, site));
 }

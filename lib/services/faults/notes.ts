@@ -1,10 +1,10 @@
-import { ResourceMemory } from '../../host/run-state';
+import { PerResourceState } from '../../host/run-state';
 import { attempt, type Problem } from '../../ocf/failure';
 import type { ServiceName } from '../catalogue';
 
 // What a resource's actions have found out about its services, so that a monitor of depth 0 need not run a program to report it again.
 
-export interface ServiceNotes {
+export interface CachedDiagnosis {
   /** The fault of the shared data, or the deliberate stop, that keeps the service down. */
   readonly down?: Problem | undefined;
   /** The verdict on the last request, if that failed. */
@@ -23,33 +23,33 @@ export interface ServiceNotes {
   readonly replaced?: { readonly message: string; readonly kept?: string } | undefined;
 }
 
-type Notes = Readonly<Partial<Record<ServiceName, ServiceNotes>>> & {
+type Notes = Readonly<Partial<Record<ServiceName, CachedDiagnosis>>> & {
   /** The reason that the monitor of each depth returned last. */
   readonly reasons?: Readonly<Record<number, string | undefined>>;
 };
 
-const memory = new ResourceMemory<Notes>('service-faults', 'xcat-services', {});
+const memory = new PerResourceState<Notes>('service-faults', 'xcat-services', {});
 
-export function notesOf(resource: string): Notes {
+export function diagnosesOf(resource: string): Notes {
   return memory.recall(resource) ?? {};
 }
 
 /** Never throws: on a full /run, the next monitor finds out again. */
-export function note(resource: string, name: ServiceName, change: ServiceNotes): void {
-  const notes = notesOf(resource);
+export function cacheDiagnosis(resource: string, name: ServiceName, change: CachedDiagnosis): void {
+  const notes = diagnosesOf(resource);
   const changed = { ...notes[name], ...change };
   if (JSON.stringify(changed) !== JSON.stringify(notes[name] ?? {}))
     attempt(() => memory.remember(resource, { ...notes, [name]: changed }));
 }
 
 /** Records a monitor's reason, and returns whether its previous run gave the same. Never throws. */
-export function repeatsReason(resource: string, depth: number, reason: string | undefined): boolean {
-  const notes = notesOf(resource);
+export function isSameReasonAsBefore(resource: string, depth: number, reason: string | undefined): boolean {
+  const notes = diagnosesOf(resource);
   if (notes.reasons?.[depth] === reason) return true;
   attempt(() => memory.remember(resource, { ...notes, reasons: { ...notes.reasons, [depth]: reason } }));
   return false;
 }
 
-export function forgetNotes(resource: string): void {
+export function clearDiagnoses(resource: string): void {
   memory.forget(resource);
 }

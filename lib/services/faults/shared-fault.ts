@@ -5,22 +5,22 @@ import { isBelow } from '../../host/files/paths';
 import { lastRunText } from '../../host/programs/unit-log';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, type Problem } from '../../ocf/failure';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
 import { checkRewrite } from '../data/checkers';
 import { recordedAddresses } from '../data/peer-addresses';
 import { isIsc } from '../dhcp/dhcpd';
-import { interfacesHere } from '../dhcp/interface-names';
+import { localInterfaces } from '../dhcp/interface-names';
 import { unusableInterfaces } from '../dhcp/unusable-interfaces';
 import type { ServiceInstance } from '../selection';
 import { xcatdFault } from '../xcatd/faults';
-import { adaptedFiles, readAccepted } from './accepted-config';
+import { acceptedFilesForNode, readAcceptedConfig } from './accepted-config';
 import {
   type ConfigError,
   type Configuration,
   checkFiles,
-  type Files,
+  type FileTexts,
   readConfiguration,
   zoneError,
 } from './configuration';
@@ -38,16 +38,16 @@ export async function sharedFault(
   service: ServiceInstance,
   problem: Problem,
   site: SiteTable,
-  roleState: RoleState | undefined,
+  savedState: SavedState | undefined,
 ): Promise<Failure | undefined> {
-  if (!roleState) return undefined;
+  if (!savedState) return undefined;
   const evidence =
     service.name === 'xcatd'
-      ? xcatdFault(problem, site, roleState)
-      : configurationFault(service, problem, site, roleState);
+      ? xcatdFault(problem, site, savedState)
+      : configurationFault(service, problem, site, savedState);
   // What cannot be read proves nothing.
   return (
-    (await evidence.catch(() => undefined)) ?? failureEverywhere(service, problem, roleState).catch(() => undefined)
+    (await evidence.catch(() => undefined)) ?? failureOnAllNodes(service, problem, savedState).catch(() => undefined)
   );
 }
 
@@ -55,25 +55,25 @@ async function configurationFault(
   service: ServiceInstance,
   problem: Problem,
   site: SiteTable,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<Failure | undefined> {
-  const { deadline } = roleState;
+  const { deadline } = savedState;
   const mayBeConfig = exitReasons[problem.id].cause === 'host or configuration';
   const current = mayBeConfig && (await readConfiguration(service, site, deadline));
   if (!current) return undefined;
-  const accepted = await readAccepted(service, roleState);
+  const accepted = await readAcceptedConfig(service, savedState);
   // With nothing to lose, a restart has xCAT generate the configuration.
   if (current.isLost && !accepted) return undefined;
   const checked = await checkFiles(current, deadline);
   const isEdited = accepted !== undefined && accepted.digest !== current.digest;
-  const former = isEdited ? await adaptedFiles(service, accepted, site, roleState) : undefined;
+  const former = isEdited ? await acceptedFilesForNode(service, accepted, site, savedState) : undefined;
   if (typeof checked === 'object') {
     // If a server has accepted these very files, it is this host that differs.
-    const isMistake = (isEdited || !accepted) && (await isEditRejected(checked, current, former, roleState));
+    const isMistake = (isEdited || !accepted) && (await isEditRejected(checked, current, former, savedState));
     return isMistake ? rejectedConfig(service, checked.text) : undefined;
   }
   const deafness = former && wrongInterfaces(service, current.files, former, problem);
-  if (deafness !== undefined && !(await namesPeerInterface(deafness, roleState)))
+  if (deafness !== undefined && !(await namesPeerInterface(deafness, savedState)))
     return rejectedConfig(service, deafness);
   if (service.name !== 'named') return undefined;
   // A bad zone explains only a unit that has refused to start because of it, or a server that answers SERVFAIL for that very zone.
@@ -93,44 +93,44 @@ async function configurationFault(
 async function isEditRejected(
   { text, main, line }: ConfigError,
   current: Configuration,
-  former: Files | undefined,
-  roleState: RoleState,
+  former: FileTexts | undefined,
+  savedState: SavedState,
 ): Promise<boolean> {
   // The file is missing or empty.
   if (!main) return true;
   const namesLocalFile = text.match(/(?<![\w/.])\/[^\s:'"(),]+/g)?.some((path) => !isBelow(path, current.following));
-  if ((namesLocalFile && missingHere.test(text)) || (await namesPeerInterface(text, roleState))) return false;
+  if ((namesLocalFile && missingHere.test(text)) || (await namesPeerInterface(text, savedState))) return false;
   // No host has ever run this daemon, so there is nothing to compare. A checker that cannot run here would name no line.
   if (!former || !(main.path in former))
     return line !== undefined && !missingHere.test(text) && (!former || Object.keys(former).length > 0);
   const changed = Object.entries(former).filter(([path, was]) => current.files[path] !== was);
-  const kinds = await roleState.storage.kinds(changed.map(([path]) => path));
+  const kinds = await savedState.storage.kinds(changed.map(([path]) => path));
   // A deleted file cannot be covered with its former text, but a checker that misses it has run.
   const deleted = changed.filter((_file, index) => kinds[index] === 'absent').map(([path]) => path);
   if (deleted.some((path) => text.includes(basename(path)))) return true;
   const texts = changed
     .filter(([path]) => !deleted.includes(path))
     .map(([path, was]) => [path, encodeLossless(was).toString('latin1')] as const);
-  return (await checkRewrite(main, new Map(texts), roleState.deadline)) === 'accepted';
+  return (await checkRewrite(main, new Map(texts), savedState.deadline)) === 'accepted';
 }
 
 /** Whether a message names an interface that this host lacks and another one has. */
-async function namesPeerInterface(message: string, roleState: RoleState): Promise<boolean> {
-  const { names } = interfacesHere();
+async function namesPeerInterface(message: string, savedState: SavedState): Promise<boolean> {
+  const { names } = localInterfaces();
   const words = message.split(/[\s'",;()]+/).filter((word) => !names.includes(word));
-  return (await recordedAddresses(roleState)).some(({ nic }) => words.includes(nic));
+  return (await recordedAddresses(savedState)).some(({ nic }) => words.includes(nic));
 }
 
 /** Returns the sign that an edit has named the wrong interfaces, which the checkers do not notice. named and Kea run all the same. */
 function wrongInterfaces(
   service: ServiceInstance,
-  files: Files,
-  former: Files,
+  files: FileTexts,
+  former: FileTexts,
   { message }: Problem,
 ): string | undefined {
   const sign =
     service.name === 'dhcpd' && isIsc(service.units)
-      ? !unusableInterfaces(former, interfacesHere()) && unusableInterfaces(files, interfacesHere())
+      ? !unusableInterfaces(former, localInterfaces()) && unusableInterfaces(files, localInterfaces())
       : listenSettings(former) !== listenSettings(files) &&
         /(no process listens|does not listen) on .*/.exec(message)?.[0];
   const advice = service.name === 'dhcpd' ? 'site.dhcpinterfaces' : 'its configuration';
@@ -138,7 +138,7 @@ function wrongInterfaces(
 }
 
 /** The parts of a configuration that say where the server listens, without comments. */
-function listenSettings(files: Files): string {
+function listenSettings(files: FileTexts): string {
   const words = Object.values(files).flatMap((content) => Array.from(tokensIn(content), ({ text }) => text));
   return String(words.join(' ').match(/(listen-on|"interfaces-config")[^}]*|port\W+\d+/g));
 }
@@ -152,31 +152,31 @@ export function rejectedZone(cause: string): Failure {
 }
 
 /** Returns a fault if the service has failed to start on two nodes since it last worked. @throws Failure `storage-*`. */
-export async function failureEverywhere(
+export async function failureOnAllNodes(
   service: ServiceInstance,
   problem: Problem,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<Failure | undefined> {
-  const nodes = mayBeShared(service, problem) ? await failedNodes(service.name, roleState) : [];
+  const nodes = mayFailOnBothNodes(service, problem) ? await failedNodes(service.name, savedState) : [];
   if (nodes.length < 2) return undefined;
   return new Failure('fails-everywhere', `${service.name} failed on ${nodes.join(' and ')}: ${problem.message}`);
 }
 
 /** Whether a failure counts towards `fails-everywhere`. An xcatd that does not run always fails: its resource has no use without it. */
-export function mayBeShared({ name }: ServiceInstance, { id }: Problem): boolean {
+export function mayFailOnBothNodes({ name }: ServiceInstance, { id }: Problem): boolean {
   return name === 'xcatd' ? id === 'xcatd-certificates' : !id.startsWith('storage-');
 }
 
 /** The nodes on which a service has failed to start since it last worked. Like the next two, it throws Failure `storage-*`. */
-export async function failedNodes(name: ServiceName, roleState: RoleState): Promise<string[]> {
-  const nodes = await roleState.read(`failed-${name}`);
+export async function failedNodes(name: ServiceName, savedState: SavedState): Promise<string[]> {
+  const nodes = await savedState.read(`failed-${name}`);
   return Array.isArray(nodes) ? nodes : [];
 }
 
-export async function recordFailedStart(name: ServiceName, node: string, roleState: RoleState): Promise<void> {
-  await roleState.write(`failed-${name}`, [...new Set([...(await failedNodes(name, roleState)), node])]);
+export async function recordFailedStart(name: ServiceName, node: string, savedState: SavedState): Promise<void> {
+  await savedState.write(`failed-${name}`, [...new Set([...(await failedNodes(name, savedState)), node])]);
 }
 
-export function clearFailedStarts(name: ServiceName, roleState: RoleState): Promise<void> {
-  return roleState.remove(`failed-${name}`);
+export function clearFailedStarts(name: ServiceName, savedState: SavedState): Promise<void> {
+  return savedState.remove(`failed-${name}`);
 }

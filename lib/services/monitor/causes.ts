@@ -6,18 +6,18 @@ import { unitActivity } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import type { Problem } from '../../ocf/failure';
-import { openRoleState } from '../../role-state/role-state';
+import { openSavedState } from '../../role-state/role-state';
 import { xcatdUnit } from '../../xcat/layout';
 import { catalogue, type ServiceName, unitsOf } from '../catalogue';
 import { isBeingConfigured } from '../faults/configuration';
-import { note, notesOf } from '../faults/notes';
+import { cacheDiagnosis, diagnosesOf } from '../faults/notes';
 import { sharedFault } from '../faults/shared-fault';
-import type { Running } from '../running';
+import type { StartedState } from '../running';
 import type { ServiceInstance } from '../selection';
 import { xcatdProcesses } from '../xcatd/service';
-import { isExplained, problemOf } from './diagnosis';
+import { hasKnownCause, problemOf } from './diagnosis';
 import { type Observation, serviceProblem } from './processes';
-import { followSite } from './upkeep';
+import { refreshSiteSettings } from './upkeep';
 
 // Gathers the facts that may explain a service's problem.
 
@@ -27,7 +27,7 @@ const noRestart = { restart: 'none', fault: undefined } as const;
 export async function withCause(
   symptoms: Observation,
   since: number,
-  known: Running,
+  known: StartedState,
   context: ActionContext,
 ): Promise<Observation> {
   const { name, service, loss, isCritical } = symptoms;
@@ -35,20 +35,20 @@ export async function withCause(
   const problem = problemOf(symptoms);
   const restarting = () => ({ ...symptoms, restartSeconds: restartSeconds(instance, name, since) });
   const changed = () => ({ ...restarting(), hasChanged: true });
-  const hasSiteChanged = () => followSite(known, context).catch(() => false);
+  const hasSiteChanged = () => refreshSiteSettings(known, context).catch(() => false);
   if (problem?.id === 'site-changed' && (await hasSiteChanged())) return changed();
-  if (!problem || isExplained(symptoms)) return symptoms;
+  if (!problem || hasKnownCause(symptoms)) return symptoms;
 
   const findFault = async () => {
     // A service that is not critical may stay down for days, and its cause changes no return code. Only a start can generate a
     // configuration that is pending.
     if ((!isCritical && depth < 10) || known.pendingConfig?.includes(name)) return undefined;
-    return sharedFault(service, problem, known.site, await openRoleState(node, deadline).catch(() => undefined));
+    return sharedFault(service, problem, known.site, await openSavedState(node, deadline).catch(() => undefined));
   };
   const isHung = problem.id === 'xcatd-hung' || problem.id === 'service-hung';
   const { restart, fault } = isHung ? noRestart : await awaitRestart(service, since, findFault, context);
   const afterWait = restart === 'over' ? changed() : restart === 'unfinished' ? restarting() : symptoms;
-  if (isExplained(afterWait)) return afterWait;
+  if (hasKnownCause(afterWait)) return afterWait;
 
   const shared = fault ?? (await findFault());
   if (!shared && isCritical && catalogue[name].externalReason && (await hasSiteChanged())) return changed();
@@ -71,10 +71,10 @@ export async function withCause(
  */
 async function awaitsStart(
   { name, units }: ServiceInstance,
-  { pendingConfig = [] }: Running,
+  { pendingConfig = [] }: StartedState,
   { instance, isProbe, deadline }: ActionContext,
 ): Promise<boolean> {
-  const wasTried = notesOf(instance)[name]?.down?.id === 'service-stopped';
+  const wasTried = diagnosesOf(instance)[name]?.down?.id === 'service-stopped';
   const canStart = !pendingConfig.includes(name) && units.every((unit) => unitsOf(name).includes(unit));
   if (isProbe || wasTried || !canStart) return false;
   // xcatd's unit is also inactive after a SIGTERM, and after the crash of an xcatd that restartxcatd has started outside it.
@@ -137,17 +137,17 @@ async function awaitRestart(
 
 /** Returns for how long a restart has been under way, in seconds. The first call starts the count at `since`. */
 function restartSeconds(resource: string, name: ServiceName, since: number): number {
-  const { restartingSince = since } = notesOf(resource)[name] ?? {};
-  note(resource, name, { restartingSince });
+  const { restartingSince = since } = diagnosesOf(resource)[name] ?? {};
+  cacheDiagnosis(resource, name, { restartingSince });
   return uptimeSeconds() - restartingSince;
 }
 
 /** Counts across monitors, because a service that comes up between its crashes passes some of them. */
 function isCrashLoop(resource: string, name: ServiceName, restarts: number): boolean {
-  const { crash } = notesOf(resource)[name] ?? {};
+  const { crash } = diagnosesOf(resource)[name] ?? {};
   const at = uptimeSeconds();
   if (crash && restarts >= crash.restarts && at - crash.at < crashLoop.seconds)
     return restarts - crash.restarts >= crashLoop.restarts;
-  note(resource, name, { crash: { restarts, at } });
+  cacheDiagnosis(resource, name, { crash: { restarts, at } });
   return false;
 }

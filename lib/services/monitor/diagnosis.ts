@@ -37,7 +37,7 @@ interface ServiceRow extends Row<ServiceFacts & { readonly problem: Problem | un
 }
 
 /** The first row that applies to a service is its diagnosis. If none does, it is healthy. A problem is a loss or a failed request. */
-export const serviceTable: readonly ServiceRow[] = [
+export const serviceDiagnoses: readonly ServiceRow[] = [
   {
     when: 'A request fails, and the database has a lock, or does not answer, which xcat-db handles',
     result: 'degraded',
@@ -120,7 +120,7 @@ export interface ResourceFacts {
 }
 
 /** If all services are healthy, the first row that applies makes the resource degraded. */
-export const resourceTable: readonly Row<ResourceFacts>[] = [
+export const resourceDiagnoses: readonly Row<ResourceFacts>[] = [
   {
     when: "xcatd's port is open on a passive node",
     ids: ['xcatd-elsewhere'],
@@ -150,8 +150,8 @@ export const resourceTable: readonly Row<ResourceFacts>[] = [
 ];
 
 /** Returns the diagnosis of a service, or undefined if it is healthy. */
-export function decide(facts: ServiceFacts): Diagnosis<ServiceRow> | undefined {
-  return firstMatch(serviceTable, { ...facts, problem: problemOf(facts) });
+export function diagnoseService(facts: ServiceFacts): Diagnosis<ServiceRow> | undefined {
+  return firstMatch(serviceDiagnoses, { ...facts, problem: problemOf(facts) });
 }
 
 export function problemOf({ loss, request }: ServiceFacts): Problem | undefined {
@@ -159,14 +159,16 @@ export function problemOf({ loss, request }: ServiceFacts): Problem | undefined 
 }
 
 /** Whether the facts give a cause for the service's problem, so that a monitor need not look for another. */
-export function isExplained(facts: ServiceFacts): boolean {
-  return decide({ ...facts, isCritical: true })?.row.result !== 'failed';
+export function hasKnownCause(facts: ServiceFacts): boolean {
+  return diagnoseService({ ...facts, isCritical: true })?.row.result !== 'failed';
 }
 
 /** Returns the monitor's result. The weightiest reason comes first, because Pacemaker keeps only 128 characters. */
 export function outcomeOf(services: readonly ServiceFacts[], resource: ResourceFacts): Outcome {
-  const rank = ({ row }: Diagnosis<ServiceRow>) => (row.result === 'failed' ? -1 : serviceTable.indexOf(row));
-  const diagnoses = services.flatMap((facts) => decide(facts) ?? []).sort((one, other) => rank(one) - rank(other));
+  const rank = ({ row }: Diagnosis<ServiceRow>) => (row.result === 'failed' ? -1 : serviceDiagnoses.indexOf(row));
+  const diagnoses = services
+    .flatMap((facts) => diagnoseService(facts) ?? [])
+    .sort((one, other) => rank(one) - rank(other));
   const [worst] = diagnoses;
   if (worst?.row.result === 'failed') {
     const losses = diagnoses.filter(({ row }) => !row.ids.includes('service-unchecked'));
@@ -174,7 +176,7 @@ export function outcomeOf(services: readonly ServiceFacts[], resource: ResourceF
   }
   // A service that is not even installed is named first, and hides no other reason.
   const missing = resource.missing.map((message): Problem => ({ id: 'service-missing', message }));
-  const problems = [...missing, ...(worst ? diagnoses : [firstMatch(resourceTable, resource) ?? []].flat())];
+  const problems = [...missing, ...(worst ? diagnoses : [firstMatch(resourceDiagnoses, resource) ?? []].flat())];
   return problems[0] ? outcome(ReturnCode.degraded, problems[0].id, problems) : { code: ReturnCode.success };
 }
 

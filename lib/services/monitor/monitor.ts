@@ -4,18 +4,18 @@ import type { ActionContext, Outcome } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { attempt } from '../../ocf/failure';
-import { isStorageWaiting } from '../../xcat/attached';
+import { hasPendingStorageRequest } from '../../xcat/attached';
 import type { ServiceName } from '../catalogue';
-import { note, notesOf, repeatsReason } from '../faults/notes';
+import { cacheDiagnosis, diagnosesOf, isSameReasonAsBefore } from '../faults/notes';
 import { recordStarted } from '../running';
-import { decide, isExplained, outcomeOf, problemOf, type ResourceFacts } from './diagnosis';
+import { diagnoseService, hasKnownCause, outcomeOf, problemOf, type ResourceFacts } from './diagnosis';
 import {
-  diagnosisMs,
-  isLeftDown,
+  evaluationMs,
+  type Monitored,
   type MonitoredState,
   type Observation,
   serviceProblem,
-  type Watch,
+  shouldGiveUp,
 } from './processes';
 
 // A monitor observes here, decides in diagnosis.ts, and acts in upkeep.ts. While all is well, depth 0 reads only /proc and /run.
@@ -24,25 +24,25 @@ const skipped = { request: 'skipped' } as const;
 
 /** Waits for work that the result does not depend on, but returns `otherwise` before the monitor runs out of time. */
 function ifInTime<T>(work: Promise<T>, otherwise: T, { deadline }: ActionContext): Promise<T> {
-  return raceTimeout(work, deadline.reserving(diagnosisMs / 8).remaining(), otherwise);
+  return raceTimeout(work, deadline.reserving(evaluationMs / 8).remaining(), otherwise);
 }
 
-export async function monitorServices(watch: Watch, context: ActionContext): Promise<Outcome> {
+export async function monitorServices(watch: Monitored, context: ActionContext): Promise<Outcome> {
   const { instance, depth } = context;
-  if (depth >= 10) await (await import('./upkeep.js')).startRepaired(watch.expected(), context);
+  if (depth >= 10) await (await import('./upkeep.js')).startRepairedServices(watch.expected(), context);
   const seen = await observe(watch, context);
   for (const observation of seen) remember(observation, context);
-  if (depth >= 10 || seen.some(isLeftDown))
-    await ifInTime((await import('./upkeep.js')).keepUp(seen, watch, context), undefined, context);
-  const isHealthy = !seen.some(decide);
+  if (depth >= 10 || seen.some(shouldGiveUp))
+    await ifInTime((await import('./upkeep.js')).applyRepairs(seen, watch, context), undefined, context);
+  const isHealthy = !seen.some(diagnoseService);
   const outcome = outcomeOf(seen, await resourceFacts(watch, isHealthy, context));
-  return { ...outcome, isLogged: repeatsReason(instance, depth, outcome.reason) };
+  return { ...outcome, isLogged: isSameReasonAsBefore(instance, depth, outcome.reason) };
 }
 
-async function observe(watch: Watch, action: ActionContext): Promise<Observation[]> {
+async function observe(watch: Monitored, action: ActionContext): Promise<Observation[]> {
   const { expected, critical } = watch;
   const { instance, depth } = action;
-  const context = { ...action, deadline: action.deadline.reserving(diagnosisMs / 4) };
+  const context = { ...action, deadline: action.deadline.reserving(evaluationMs / 4) };
   // After a long wait, a request would fail only for lack of time.
   const timeToAsk = context.deadline.within(context.deadline.remaining() / 2);
   const deep = depth >= 10 ? await import('./requests.js') : undefined;
@@ -51,7 +51,7 @@ async function observe(watch: Watch, action: ActionContext): Promise<Observation
     return { since, known, listening: listeningPorts(known.listeners) };
   };
   const first = view();
-  const ask = deep?.requester(watch, context.deadline);
+  const ask = deep?.healthRequestSender(watch, context.deadline);
 
   /** Looks at a service again for as long as it changes meanwhile. Returns nothing if it is no longer this resource's. */
   const look = async (name: ServiceName, { since, known, listening } = first): Promise<Observation[]> => {
@@ -59,27 +59,27 @@ async function observe(watch: Watch, action: ActionContext): Promise<Observation
     if (!service) return [];
     const loss = serviceProblem(service, known, listening);
     const answer = ask && !loss ? (timeToAsk.passed() ? skipped : await ask(service, known)) : {};
-    const remembered = loss && !ask ? notesOf(instance)[name]?.down : undefined;
+    const remembered = loss && !ask ? diagnosesOf(instance)[name]?.down : undefined;
     const symptoms = { name, service, isCritical: critical.includes(name), loss, remembered, ...answer };
-    if (!problemOf(symptoms) || (!ask && isExplained(symptoms))) return [symptoms];
+    if (!problemOf(symptoms) || (!ask && hasKnownCause(symptoms))) return [symptoms];
     const { withCause } = await import('./causes.js');
     const found = await ifInTime(withCause(symptoms, since, known, context), undefined, action);
     // If the search was cut short or could not read the shared data, the last diagnosis stands.
-    const isSearched = found !== undefined && (isExplained(found) || !isStorageWaiting());
+    const isSearched = found !== undefined && (hasKnownCause(found) || !hasPendingStorageRequest());
     const seen: Observation = isSearched
       ? found
-      : { ...(found ?? symptoms), remembered: notesOf(instance)[name]?.down };
+      : { ...(found ?? symptoms), remembered: diagnosesOf(instance)[name]?.down };
     return seen.hasChanged && !(loss ? context.deadline : timeToAsk).passed() ? look(name, view()) : [seen];
   };
   const seen = (await Promise.all(first.known.services.map(({ name }) => look(name)))).flat();
-  return deep ? ifInTime(deep.withReviews(seen, expected().site, context), seen, action) : seen;
+  return deep ? ifInTime(deep.withConfigReviews(seen, expected().site, context), seen, action) : seen;
 }
 
 /** Keeps what later monitors and `status` need to know of a service. Never throws. */
 function remember(seen: Observation, { instance }: ActionContext): void {
   const { name, service, loss, request } = seen;
-  const before = notesOf(instance)[name] ?? {};
-  const diagnosis = decide(seen);
+  const before = diagnosesOf(instance)[name] ?? {};
+  const diagnosis = diagnoseService(seen);
   const reason = diagnosis && { id: diagnosis.id, message: diagnosis.message };
   const down = loss && (diagnosis?.row.result === 'down' ? reason : before.down);
   // Only another request tells whether the last one would still fail.
@@ -87,21 +87,23 @@ function remember(seen: Observation, { instance }: ActionContext): void {
   const hasFailed = typeof request === 'object' && !exitReasons[request.id].onlyDegrades;
   const unanswered = wasAsked ? (hasFailed ? reason : undefined) : before.unanswered;
   const restartingSince = loss || unanswered ? before.restartingSince : undefined;
-  note(instance, name, { down, unanswered, restartingSince });
+  cacheDiagnosis(instance, name, { down, unanswered, restartingSince });
   if (!loss && service.wasIdle) attempt(() => recordStarted(instance, name, { name, units: service.units }));
 }
 
-async function resourceFacts(watch: Watch, isHealthy: boolean, context: ActionContext): Promise<ResourceFacts> {
+async function resourceFacts(watch: Monitored, isHealthy: boolean, context: ActionContext): Promise<ResourceFacts> {
   const { instance, depth, node, deadline } = context;
   const known = watch.expected();
   const { services, replaced = [], restoreWarnings = [] } = known;
   const missing = (known.missing ?? []).filter(({ name }) => watch.asked.names.includes(name));
-  const notes = notesOf(instance);
+  const notes = diagnosesOf(instance);
   return {
     missing:
       missing.length > 0 ? [(await import('../required/required-services.js')).missingReason(missing, instance)] : [],
     elsewhere:
-      depth >= 10 && isHealthy ? await (await import('../xcatd/answers.js')).xcatdElsewhere(node, known, deadline) : [],
+      depth >= 10 && isHealthy
+        ? await (await import('../xcatd/answers.js')).xcatdOnOtherNodeNotice(node, known, deadline)
+        : [],
     unreadable: depth >= 10 && isHealthy ? await closedPaths(known, context) : [],
     replaced: [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])],
     outdated: services.flatMap(({ name, outdated }) => (outdated ? `${name} may lack entries: ${outdated}` : [])),
@@ -114,7 +116,7 @@ async function closedPaths({ services, site }: MonitoredState, { deadline }: Act
   const messages: string[] = [];
   // One at a time, so that only one child blocks if the storage hangs.
   for (const service of services) {
-    const problem = await unreadableFiles(service, site, deadline.reserving(diagnosisMs));
+    const problem = await unreadableFiles(service, site, deadline.reserving(evaluationMs));
     if (problem) messages.push(problem.message);
   }
   return messages;

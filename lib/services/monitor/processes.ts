@@ -1,32 +1,32 @@
-import { type ListeningPorts, listenersAmong, listeningPorts } from '../../host/network/ports';
+import { type ListeningPorts, listenersOfPids, listeningPorts } from '../../host/network/ports';
 import { isSuspended } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Failure, type Problem } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer } from '../consoles';
-import type { Review } from '../faults/configuration';
-import { isStarting, latestSite, type Running } from '../running';
+import type { ConfigReview } from '../faults/configuration';
+import { isStarting, latestSite, type StartedState } from '../running';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
-import { holderText, xcatdIsUp } from '../xcatd/service';
-import { decide, type ServiceFacts } from './diagnosis';
+import { portOwnerText, xcatdIsUp } from '../xcatd/service';
+import { diagnoseService, type ServiceFacts } from './diagnosis';
 
 // What a monitor expects, and what /proc shows of it.
 
 /** Time of a monitor reserved for evaluating a request, ms. */
-export const diagnosisMs = 2000;
+export const evaluationMs = 2000;
 
 /** `wasIdle`: the resource's state does not list it yet. */
 type WatchedService = ServiceInstance & { readonly wasIdle?: boolean };
 
 /** The expected state of a resource on this node. `database` is the engine from the parameter of that name. */
-export interface MonitoredState extends Running {
+export interface MonitoredState extends StartedState {
   readonly services: readonly WatchedService[];
   readonly database: string;
 }
 
 /** What a monitor is to watch. `expected` may change while it runs. */
-export interface Watch {
+export interface Monitored {
   readonly expected: () => MonitoredState;
   readonly asked: RequestedServices;
   /** The services whose loss is a failure. */
@@ -44,19 +44,19 @@ export interface Observation extends ServiceFacts {
   readonly isLooping?: boolean;
   /** The site table that came with its answer. */
   readonly site?: SiteTable;
-  readonly review?: Review | undefined;
+  readonly review?: ConfigReview | undefined;
 }
 
 /** Whether systemd should stop trying to restart a service. */
-export function isLeftDown(seen: Observation): boolean {
-  return seen.isLooping === true || (seen.loss !== undefined && decide(seen)?.row.result === 'down');
+export function shouldGiveUp(seen: Observation): boolean {
+  return seen.isLooping === true || (seen.loss !== undefined && diagnoseService(seen)?.row.result === 'down');
 }
 
 /**
  * Returns what a monitor expects, by the latest site settings. It leaves out services that now belong to another resource, and those that
  * wait for xcatd or a start to generate their configuration.
  */
-export function monitoredState(state: Running, asked: RequestedServices, database: string): MonitoredState {
+export function monitoredState(state: StartedState, asked: RequestedServices, database: string): MonitoredState {
   const { pendingConfig = [] } = state;
   const site = latestSite(state);
   const arePending = pendingConfig.length > 0 && (isStarting() || !xcatdIsUp(site));
@@ -70,7 +70,7 @@ export function monitoredState(state: Running, asked: RequestedServices, databas
  * Returns the services that a resource has started, and those that were idle then and work now: xCAT starts a console server when the first
  * console is defined. Leaves out those that other hosts provide.
  */
-export function currentServices(state: Running): WatchedService[] {
+export function currentServices(state: StartedState): WatchedService[] {
   const { services, idle = [], tftp } = state;
   const site = latestSite(state);
   const isIdle = (name: ServiceName) => idle.includes(name) || (isConsoleServer(name) && idle.some(isConsoleServer));
@@ -85,7 +85,7 @@ export function currentServices(state: Running): WatchedService[] {
 /** Checks a service's processes and ports in /proc, without running any program. Returns the problem, if any. */
 export function serviceProblem(
   { name, units }: ServiceInstance,
-  { site, tftp }: Pick<Running, 'site' | 'tftp'>,
+  { site, tftp }: Pick<StartedState, 'site' | 'tftp'>,
   listening: ListeningPorts,
 ): Failure | undefined {
   const { processProblem, inKernel, problem } = catalogue[name];
@@ -117,9 +117,9 @@ export function portProblem(
       inKernel ? listening.has(protocol, port) : listening.heldBy(pids, protocol, port);
     if (!ports || ports.some(isHeld)) continue;
     const text = `${protocol} port ${ports.join(' or ')}`;
-    const holder = ports.map((port) => holderText(protocol, port)).find((found) => found !== undefined);
+    const holder = ports.map((port) => portOwnerText(protocol, port)).find((found) => found !== undefined);
     if (holder) return new Failure('port-taken', `${name}: ${text} is held by ${holder}; stop it`);
-    if (portOf && listenersAmong(pids).length > 0)
+    if (portOf && listenersOfPids(pids).length > 0)
       return new Failure('site-changed', `${name} runs, but not on ${text}, which the site table tells nodes to use`);
     return new Failure('service-down', `${name}: no process listens on ${text}`);
   }

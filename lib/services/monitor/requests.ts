@@ -1,4 +1,4 @@
-import { endStandstill } from '../../host/standstill';
+import { clearStall } from '../../host/standstill';
 import { sharedStorage } from '../../host/storage/storage';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
@@ -6,11 +6,11 @@ import { Failure, messageOf } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import { reviewConfiguration } from '../actions/review-config';
-import { askService, type ServiceName } from '../catalogue';
+import { type ServiceName, sendHealthRequest } from '../catalogue';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import { askXcatd } from '../xcatd/answers';
 import { problemOf } from './diagnosis';
-import { diagnosisMs, type MonitoredState, type Observation, type Watch } from './processes';
+import { evaluationMs, type Monitored, type MonitoredState, type Observation } from './processes';
 
 // What only the deep monitor observes: the answers of the services, and what their checkers say.
 
@@ -26,7 +26,7 @@ const briefMs = 10_000;
  * Returns a function that sends a service its request. Critical services are waited for as long as possible: a slow one may still answer,
  * and two monitors then span the default `stall_timeout`.
  */
-export function requester({ expected, critical, whyDatabaseWaits }: Watch, deadline: Deadline) {
+export function healthRequestSender({ expected, critical, whyDatabaseWaits }: Monitored, deadline: Deadline) {
   const names = serviceNamesOf(expected().services);
   const patience = deadline.reserving(Math.min(briefMs, deadline.remaining() / 4));
   // On hung storage the web server would block, perhaps unkillably, and the stop would fail.
@@ -35,7 +35,7 @@ export function requester({ expected, critical, whyDatabaseWaits }: Watch, deadl
     const stalled = await storage;
     if (stalled) return { request: name === (names.includes('xcatd') ? 'xcatd' : 'http') ? stalled : 'skipped' };
     const limit = critical.includes(name) ? patience : patience.within(briefMs);
-    if (name !== 'xcatd') return { request: (await askService(name, known.site, limit)) ?? 'answered' };
+    if (name !== 'xcatd') return { request: (await sendHealthRequest(name, known.site, limit)) ?? 'answered' };
     const { problem, site } = await askXcatd(known, limit);
     return { request: problem ?? 'answered', site };
   };
@@ -48,7 +48,7 @@ export function requester({ expected, critical, whyDatabaseWaits }: Watch, deadl
       ? await raceTimeout(whyDatabaseWaits(), deadline.remaining(), undefined)
       : undefined;
     // A restart cannot end these waits, so they are no standstill of the service.
-    if (isStorage || databaseWait) endStandstill(name);
+    if (isStorage || databaseWait) clearStall(name);
     return { ...answer, databaseWait };
   };
 }
@@ -68,12 +68,12 @@ async function storageProblem(deadline: Deadline): Promise<Failure | undefined> 
 }
 
 /** Adds a review of the configuration of each service that has answered, if time and the storage allow. */
-export async function withReviews(
+export async function withConfigReviews(
   seen: Observation[],
   site: SiteTable,
   context: ActionContext,
 ): Promise<Observation[]> {
-  const deadline = context.deadline.reserving(diagnosisMs);
+  const deadline = context.deadline.reserving(evaluationMs);
   if (deadline.remaining() < reviewMs || seen.some((one) => problemOf(one)?.id.startsWith('storage-'))) return seen;
   const reviewed: Observation[] = [];
   for (const one of seen) {

@@ -6,26 +6,26 @@ import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { openRoleState } from '../../role-state/role-state';
+import { openSavedState } from '../../role-state/role-state';
 import { differsFromSaved, lastSavedSite, saveSite } from '../../role-state/saved-site';
 import { requireSharedData } from '../../xcat/attached';
 import { readSite } from '../../xcat/client';
-import { pendingRejection } from '../actions/review-config';
+import { pendingConfigRejection } from '../actions/review-config';
 import { catalogue } from '../catalogue';
-import { recordGenerated } from '../data/record';
+import { recordConfigExists } from '../data/record';
 import { chooseDhcp, dhcpUnits } from '../dhcp/dhcpd';
-import { noteKeptEdits, saveAccepted } from '../faults/accepted-config';
+import { reportEditBackups, saveAcceptedConfig } from '../faults/accepted-config';
 import { isBeingConfigured } from '../faults/configuration';
-import { note, notesOf } from '../faults/notes';
+import { cacheDiagnosis, diagnosesOf } from '../faults/notes';
 import { clearFailedStarts } from '../faults/shared-fault';
 import { recordServices } from '../required/reports';
-import { type Running, recallRunning, recordStarted } from '../running';
+import { readStartedServices, recordStarted, type StartedState } from '../running';
 import { ownedUnitNames, type ServiceInstance, serviceNamesOf } from '../selection';
 import { updateTftp } from '../tftp';
-import { roleOwnedUnits } from '../unit-settings';
+import { unitsToManage } from '../unit-settings';
 import { xcatdIsStarting, xcatdIsUp, xcatdProcesses } from '../xcatd/service';
-import { decide } from './diagnosis';
-import { isLeftDown, type MonitoredState, type Observation, type Watch } from './processes';
+import { diagnoseService } from './diagnosis';
+import { type Monitored, type MonitoredState, type Observation, shouldGiveUp } from './processes';
 
 // All that a monitor changes besides its own notes. Rule 3 of docs/design.md lists the same.
 
@@ -36,16 +36,16 @@ const readLimitMs = 5000;
  * Starts the services that are down without a failure that Pacemaker would recover, unless their checker still objects.
  * @throws Failure `data-not-attached`.
  */
-export async function startRepaired(
+export async function startRepairedServices(
   { services, site }: MonitoredState,
   { instance, deadline, log }: ActionContext,
 ): Promise<void> {
   const limit = deadline.within(startLimitMs);
-  for (const service of services.filter(({ name }) => notesOf(instance)[name]?.down && !isBeingConfigured(name))) {
+  for (const service of services.filter(({ name }) => diagnosesOf(instance)[name]?.down && !isBeingConfigured(name))) {
     const stopped = service.units.filter((unit) => unitProcesses(unit).length === 0);
     // An NFS server must not start without the previous node's clients.
     if (stopped.length === 0 || catalogue[service.name].inKernel) continue;
-    if ((await pendingRejection(service, site, limit))?.id === 'config-invalid') continue;
+    if ((await pendingConfigRejection(service, site, limit))?.id === 'config-invalid') continue;
     const { isUnmanaged } = await import('../../pacemaker/fencing/node-state.js');
     if (await isUnmanaged(instance, limit)) return;
     if (service.name === 'xcatd') {
@@ -59,19 +59,23 @@ export async function startRepaired(
 }
 
 /** Acts on the diagnoses. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */
-export async function keepUp(seen: readonly Observation[], watch: Watch, context: ActionContext): Promise<void> {
+export async function applyRepairs(
+  seen: readonly Observation[],
+  watch: Monitored,
+  context: ActionContext,
+): Promise<void> {
   const { instance, depth, deadline, log } = context;
   const step = (what: string, work: Promise<unknown>) =>
     work.catch((error: unknown) => log.warning(`${what}: ${messageOf(error)}`));
-  await Promise.all(seen.filter(isLeftDown).map(({ service }) => endRestartLoop(service.units, deadline)));
-  const state = recallRunning(instance);
+  await Promise.all(seen.filter(shouldGiveUp).map(({ service }) => endRestartLoop(service.units, deadline)));
+  const state = readStartedServices(instance);
   if (depth < 10 || !state) return;
   // The next node starts on the saved settings, and no watched file changes with a table.
   const { master } = watch.expected().site;
   if (seen.some(({ site }) => site && differsFromSaved({ ...site, master })))
     await run('systemctl', ['start', '--no-block', 'xcatha-carry.service'], { deadline, timeoutMs: 5000 });
   for (const one of seen) await step(`the configuration of ${one.name} was not saved`, recordReview(one, context));
-  const diagnoses = seen.flatMap((one) => decide(one) ?? []);
+  const diagnoses = seen.flatMap((one) => diagnoseService(one) ?? []);
   if (diagnoses.length === 0) {
     const services = seen.map(({ service }) => service);
     await keepDisabled(services, deadline, log);
@@ -79,7 +83,7 @@ export async function keepUp(seen: readonly Observation[], watch: Watch, context
     if (serviceNamesOf(services).includes('tftp')) await step('tftp was not updated', updateTftp(state.site, deadline));
     // After an upgrade of xcatha, services that keep running have the drop-ins of the earlier release.
     if (serviceNamesOf(services).includes('xcatd'))
-      await step("the drop-ins of the cluster's units were not updated", updateOwnedUnits(deadline, roleOwnedUnits()));
+      await step("the drop-ins of the cluster's units were not updated", updateOwnedUnits(deadline, unitsToManage()));
   }
   if (!diagnoses.some(({ row }) => row.result === 'failed')) await recordServices(state, watch.asked, context);
 }
@@ -88,18 +92,18 @@ export async function keepUp(seen: readonly Observation[], watch: Watch, context
 async function recordReview({ name, service, review }: Observation, context: ActionContext): Promise<void> {
   if (!review) return;
   const { instance, node, deadline } = context;
-  const { failedAtStart, replaced } = notesOf(instance)[name] ?? {};
+  const { failedAtStart, replaced } = diagnosesOf(instance)[name] ?? {};
   const { accepted, objection, refusal } = review;
-  note(instance, name, { refusal });
-  const roleState = (failedAtStart || accepted || replaced) && (await openRoleState(node, deadline));
-  if (!roleState) return;
-  if (failedAtStart) await clearFailedStarts(name, roleState);
-  note(instance, name, { failedAtStart: undefined });
+  cacheDiagnosis(instance, name, { refusal });
+  const savedState = (failedAtStart || accepted || replaced) && (await openSavedState(node, deadline));
+  if (!savedState) return;
+  if (failedAtStart) await clearFailedStarts(name, savedState);
+  cacheDiagnosis(instance, name, { failedAtStart: undefined });
   if (accepted) {
-    await saveAccepted(service, accepted, roleState);
-    note(instance, name, { reviewed: objection ? undefined : accepted.digest + accepted.zoneDigest });
+    await saveAcceptedConfig(service, accepted, savedState);
+    cacheDiagnosis(instance, name, { reviewed: objection ? undefined : accepted.digest + accepted.zoneDigest });
   }
-  if (replaced) await noteKeptEdits(name, roleState, instance);
+  if (replaced) await reportEditBackups(name, savedState, instance);
 }
 
 /** Some of xCAT's commands enable what they start. At its next boot this node would serve beside the active one. Never throws. */
@@ -116,21 +120,21 @@ export async function keepDisabled(services: readonly ServiceInstance[], deadlin
  * Reads the site table before a monitor judges DNS or DHCP by older settings: the site may have changed its domain, moved the service to
  * other hosts, or switched to the other DHCP server. Returns whether anything has changed. @throws as readSite.
  */
-export async function followSite(
-  { site: known, services }: Running,
+export async function refreshSiteSettings(
+  { site: known, services }: StartedState,
   { instance, node, deadline }: ActionContext,
 ): Promise<boolean> {
   if (!xcatdIsUp(known) || deadline.remaining() < 2 * readLimitMs) return false;
   const site = { ...(await readSite(deadline.within(readLimitMs))), master: known.master };
-  const roleState = await openRoleState(node, deadline);
-  if (!roleState) return false;
+  const savedState = await openSavedState(node, deadline);
+  if (!savedState) return false;
   const hasChanged = lastSavedSite() !== undefined && JSON.stringify(site) !== JSON.stringify(known);
-  if (hasChanged) await saveSite(site, roleState);
+  if (hasChanged) await saveSite(site, savedState);
   const chosen = dhcpUnits(chooseDhcp(site.dhcpBackend).backend);
   const dhcp = { name: 'dhcpd', units: chosen.filter((unit) => unitProcesses(unit).length > 0) } as const;
   const isOther = services.some(({ name, units }) => name === 'dhcpd' && units[0] !== chosen[0]);
   if (!isOther || chosen.length === 0 || dhcp.units[0] !== chosen[0]) return hasChanged;
-  await recordGenerated(dhcp, roleState);
+  await recordConfigExists(dhcp, savedState);
   recordStarted(instance, 'dhcpd', dhcp);
   return true;
 }

@@ -1,13 +1,13 @@
 import { listeningPorts } from '../../host/network/ports';
 import { blockNfs, nfsPort, unblockNfs } from '../../host/nfs/ports';
-import { forget, recall, remember } from '../../host/run-state';
+import { dropState, loadState, storeState } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import { virtualAddressesHere } from '../../vip/state';
 import { isSetUp } from '../../xcat/records/local-set';
-import { running, updateState } from '../running';
-import { needsNoXcatd } from '../selection';
-import { roleUsesNfs } from './service';
+import { startedState, updateState } from '../running';
+import { isNetworkService } from '../selection';
+import { xcatUsesNfs } from './service';
 
 // Drops NFS traffic to a virtual address while the address is on a node that does not export the shared data, so that clients wait instead
 // of getting errors. A failure here is only logged.
@@ -15,35 +15,35 @@ import { roleUsesNfs } from './service';
 const heldName = (ip: string): string => `nfs-hold+${ip}`;
 
 /** Blocks NFS on an address that is about to be added. The start of the network services unblocks it. */
-export async function holdUntilExported(ip: string, context: ActionContext): Promise<void> {
-  if (isServed() || !isSetUp() || !(roleUsesNfs() || listeningPorts().has('tcp', nfsPort))) return;
-  await holdNfsClients([ip], context);
+export async function blockUntilExported(ip: string, context: ActionContext): Promise<void> {
+  if (isServed() || !isSetUp() || !(xcatUsesNfs() || listeningPorts().has('tcp', nfsPort))) return;
+  await blockNfsClients([ip], context);
   if (isServed()) await releaseNfsClients([ip], context);
 }
 
 /** Earlier releases did not record the `nfs` stage. */
 function isServed(): boolean {
-  return running.all().some(({ nfs, services }) => (nfs ? nfs !== 'starting' : services.some(needsNoXcatd)));
+  return startedState.all().some(({ nfs, services }) => (nfs ? nfs !== 'starting' : services.some(isNetworkService)));
 }
 
 export function virtualIps(): string[] {
   return virtualAddressesHere().map(({ ip }) => ip);
 }
 
-export function isHeld(ip: string): boolean {
-  return recall(heldName(ip)) !== undefined;
+export function isNfsBlocked(ip: string): boolean {
+  return loadState(heldName(ip)) !== undefined;
 }
 
-export async function holdNfsClients(ips: readonly string[], { deadline, log }: ActionContext): Promise<void> {
+export async function blockNfsClients(ips: readonly string[], { deadline, log }: ActionContext): Promise<void> {
   const hold = async (ip: string) => {
     try {
-      remember(heldName(ip), true);
+      storeState(heldName(ip), true);
       await blockNfs(ip, deadline);
     } catch (error) {
       log.warning(`NFS clients of ${ip} may get errors: ${messageOf(error)}`);
       // nft may have timed out after it created the table.
       await unblockNfs(ip, deadline).catch(() => undefined);
-      forget(heldName(ip));
+      dropState(heldName(ip));
     }
   };
   await Promise.all(ips.map(hold));
@@ -56,12 +56,12 @@ export async function releaseNfsClients(
 ): Promise<void> {
   const release = async (ip: string) => {
     await unblockNfs(ip, deadline);
-    forget(heldName(ip));
+    dropState(heldName(ip));
   };
   const warn = (ip: string, error: unknown) => {
     const text = `NFS at ${ip} stays blocked: ${messageOf(error)}`;
     log.warning(text);
     updateState(instance, ({ restoreWarnings = [] }) => ({ restoreWarnings: [...restoreWarnings, text] }));
   };
-  await Promise.all(ips.filter(isHeld).map((ip) => release(ip).catch((error: unknown) => warn(ip, error))));
+  await Promise.all(ips.filter(isNfsBlocked).map((ip) => release(ip).catch((error: unknown) => warn(ip, error))));
 }

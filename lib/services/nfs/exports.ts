@@ -1,42 +1,42 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { exportFiles, exportLines, exportsFile, parseExports } from '../../host/exports';
-import { withFields } from '../../host/files/json';
+import { ifValid } from '../../host/files/json';
 import { isBelow } from '../../host/files/paths';
-import { editNameFile, readNameFile } from '../../host/names/text-block';
-import type { RoleState } from '../../role-state/role-state';
-import { exportsMark, hasExportsMark, rolePaths } from './service';
+import { editLatin1File, readLatin1File } from '../../host/names/text-block';
+import type { SavedState } from '../../role-state/role-state';
+import { allSharedPaths, editedExports, exportsCommentMarker } from './service';
 
 // The export lines of shared paths follow the management node. On the active node they are in the files where xCAT and the administrator
 // wrote them. A node's own lines for those paths are commented out from the set-up until the removal.
 
 const recordName = 'nfs-exports';
-const disabled = `${exportsMark} `;
-const activeNote = `${exportsMark}: this node is active; changes to the exports of shared paths follow the management node\n`;
-const passiveNote = `${exportsMark}: shared paths are exported by the active node; edit their lines there\n`;
+const disabled = `${exportsCommentMarker} `;
+const activeNote = `${exportsCommentMarker}: this node is active; changes to the exports of shared paths follow the management node\n`;
+const passiveNote = `${exportsCommentMarker}: shared paths are exported by the active node; edit their lines there\n`;
 
 /** Lines with their line endings, by file. The text is latin1: one character for each byte. */
 type Lines = Readonly<Record<string, readonly string[]>>;
 
 /** Saves the lines of the active node. @throws Failure `storage-*`; system errors. */
-export async function saveExports(roleState: RoleState): Promise<void> {
-  const files = linesFor(rolePaths(), (line) => line);
-  if (Object.keys(files).length > 0 || (await readSaved(roleState))) await roleState.write(recordName, { files });
+export async function saveExports(savedState: SavedState): Promise<void> {
+  const files = linesFor(allSharedPaths(), (line) => line);
+  if (Object.keys(files).length > 0 || (await readSaved(savedState))) await savedState.write(recordName, { files });
 }
 
 /** Saves the lines of the node whose data becomes the shared data. @throws as saveExports. */
-export async function saveInitialExports(places: readonly string[], roleState: RoleState): Promise<void> {
+export async function saveInitialExports(places: readonly string[], savedState: SavedState): Promise<void> {
   const files = linesFor(places, enable);
-  if (Object.keys(files).length > 0 && !(await readSaved(roleState))) await roleState.write(recordName, { files });
+  if (Object.keys(files).length > 0 && !(await readSaved(savedState))) await savedState.write(recordName, { files });
 }
 
 /**
  * Writes the saved lines to this node's files, or enables the node's own lines if none were ever saved. Returns the lines that were in
  * effect here and have been dropped. @throws as saveExports.
  */
-export async function installExports(roleState: RoleState): Promise<string[]> {
-  const places = rolePaths();
-  const saved = await readSaved(roleState);
+export async function installExports(savedState: SavedState): Promise<string[]> {
+  const places = allSharedPaths();
+  const saved = await readSaved(savedState);
   const found = isMarkedActive() ? [] : enabledExports(places);
   await disableAll(places);
   const files = saved ?? linesFor(places, enable);
@@ -50,7 +50,7 @@ export async function installExports(roleState: RoleState): Promise<string[]> {
 /** Removes or comments out the exports of shared paths in this node's files. Throws system errors. */
 export async function withdrawExports(places: readonly string[]): Promise<void> {
   await disableAll(places);
-  if (hasExportsMark()) await prepend({}, places, passiveNote);
+  if (editedExports()) await prepend({}, places, passiveNote);
 }
 
 async function disableAll(places: readonly string[]): Promise<void> {
@@ -71,8 +71,8 @@ export function restoreOwnExports(): Promise<void> {
 }
 
 /** Makes the saved lines permanent on a node that keeps running xCAT without the cluster. @throws as saveExports. */
-export async function makeExportsPermanent(places: readonly string[], roleState: RoleState): Promise<void> {
-  const saved = await readSaved(roleState);
+export async function makeExportsPermanent(places: readonly string[], savedState: SavedState): Promise<void> {
+  const saved = await readSaved(savedState);
   await restoreOwnExports();
   if (!saved || JSON.stringify(saved) === JSON.stringify(linesFor(places, enable))) return;
   await editAll((lines) => lines.filter((line) => !exportsAny(line, places)));
@@ -84,13 +84,13 @@ export function enabledExports(places: readonly string[]): string[] {
   return Object.values(linesFor(places, (line) => line)).flatMap((lines) => lines.map((line) => decode(line).trim()));
 }
 
-async function readSaved(roleState: RoleState): Promise<Lines | undefined> {
-  return withFields<{ readonly files: Lines }>(await roleState.read(recordName), { files: 'object' })?.files;
+async function readSaved(savedState: SavedState): Promise<Lines | undefined> {
+  return ifValid<{ readonly files: Lines }>(await savedState.read(recordName), { files: 'object' })?.files;
 }
 
 function linesFor(places: readonly string[], view: (line: string) => string): Lines {
   const entries = exportFiles().map((file) => {
-    const own = linesOf(readNameFile(file)).map(view);
+    const own = linesOf(readLatin1File(file)).map(view);
     const lines = own.filter((line) => exportsAny(line, places)).map((line) => line.replace(/\n?$/, '\n'));
     return [file, [...new Set(lines)]] as const;
   });
@@ -111,11 +111,11 @@ async function editAll(change: (lines: readonly string[]) => string[]): Promise<
 }
 
 async function edit(file: string, change: (lines: readonly string[]) => string[]): Promise<void> {
-  const before = readNameFile(file) ?? '';
+  const before = readLatin1File(file) ?? '';
   const text = change(linesOf(before)).join('');
   if (text === before) return;
   mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
-  await editNameFile(file, () => (text === '' && file !== exportsFile ? undefined : text));
+  await editLatin1File(file, () => (text === '' && file !== exportsFile ? undefined : text));
 }
 
 /** Splits a text into logical lines. A commented-out line with continuations counts as one. */
@@ -152,5 +152,5 @@ function isNote(line: string): boolean {
 }
 
 function isMarkedActive(): boolean {
-  return linesOf(readNameFile(exportsFile)).includes(activeNote);
+  return linesOf(readLatin1File(exportsFile)).includes(activeNote);
 }

@@ -1,18 +1,18 @@
 import { statSync } from 'node:fs';
 import { exportFiles, exportsDirectory } from '../../host/exports';
-import { withFields } from '../../host/files/json';
+import { ifValid } from '../../host/files/json';
 import { sortedUnique } from '../../host/lists';
 import { withLockOrTimeout } from '../../host/lock';
 import { type ClientRecord, clientRecordsFile, readClientRecords } from '../../host/nfs/client-records';
 import { isInGracePeriod, lockHolders, lockHoldersDirectory } from '../../host/nfs/lock-holders';
 import { Deadline } from '../../ocf/deadline';
-import { openRoleState, type RoleState } from '../../role-state/role-state';
-import { running } from '../running';
+import { openSavedState, type SavedState } from '../../role-state/role-state';
+import { startedState } from '../running';
 import { saveExports } from './exports';
-import { roleExportsNow } from './service';
+import { sharedExports } from './service';
 
 // The server keeps its lists of clients on the local disk, where they also serve the host's own exports and mounts, and where dead shared
-// storage cannot block them. xcatha-clients.service copies each change to the role state.
+// storage cannot block them. xcatha-clients.service copies each change to the saved state.
 
 const recordName = 'nfs-clients';
 const saveLimitMs = 30_000;
@@ -26,18 +26,18 @@ export interface NfsClients {
 export const noClients: NfsClients = { v4: [], v3: [] };
 
 /** Returns undefined if no clients were ever saved. @throws Failure `storage-*`. */
-export async function readSavedClients(roleState: RoleState): Promise<NfsClients | undefined> {
-  return withFields<NfsClients>(await roleState.read(recordName), { v4: 'list', v3: 'list' });
+export async function readSavedClients(savedState: SavedState): Promise<NfsClients | undefined> {
+  return ifValid<NfsClients>(await savedState.read(recordName), { v4: 'list', v3: 'list' });
 }
 
 /** Does nothing unless the shared data is exported now. @throws Failure `storage-*`, or as runOk; system errors. */
-export async function saveClients(roleState: RoleState): Promise<void> {
-  if (roleExportsNow().length === 0) return;
+export async function saveClients(savedState: SavedState): Promise<void> {
+  if (sharedExports().length === 0) return;
   // statd lists a client of the previous node only after it has reclaimed its locks.
-  const expected = isInGracePeriod() ? ((await readSavedClients(roleState))?.v3 ?? []) : [];
+  const expected = isInGracePeriod() ? ((await readSavedClients(savedState))?.v3 ?? []) : [];
   const v3 = sortedUnique([...expected, ...lockHolders()]);
-  const v4 = sortedUnique(await readClientRecords(roleState.deadline));
-  await roleState.write(recordName, { v4, v3 } satisfies NfsClients);
+  const v4 = sortedUnique(await readClientRecords(savedState.deadline));
+  await savedState.write(recordName, { v4, v3 } satisfies NfsClients);
 }
 
 /** Keeps the agent and the helper units from saving or changing the exports at the same time. */
@@ -47,7 +47,7 @@ export function withNfsSaveLock<T>(deadline: Deadline, save: () => Promise<T>): 
 
 /** Returns a function that saves the exports and clients if they have changed since its last call. It throws as saveClients. */
 export function nfsChangeSaver(): () => Promise<void> {
-  const serving = () => running.all().find(({ nfs }) => nfs === 'serving');
+  const serving = () => startedState.all().find(({ nfs }) => nfs === 'serving');
   const lists = [clientRecordsFile(), lockHoldersDirectory()];
   let saved: string | undefined;
   return async () => {
@@ -56,10 +56,10 @@ export function nfsChangeSaver(): () => Promise<void> {
     const deadline = Deadline.in(saveLimitMs);
     await withNfsSaveLock(deadline, async () => {
       const known = serving();
-      const roleState = known && (await openRoleState(known.node, deadline));
-      if (!roleState) return;
-      await saveClients(roleState);
-      await saveExports(roleState);
+      const savedState = known && (await openSavedState(known.node, deadline));
+      if (!savedState) return;
+      await saveClients(savedState);
+      await saveExports(savedState);
       saved = now;
     });
   };

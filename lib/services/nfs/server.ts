@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { listeningPorts } from '../../host/network/ports';
-import { absentClient, unrecordedClients, writeClientRecords } from '../../host/nfs/client-records';
+import { placeholderClient, unrecordedClients, writeClientRecords } from '../../host/nfs/client-records';
 import { cancelNotifications, endLockdGracePeriod, lockHolders, notifyLockHolders } from '../../host/nfs/lock-holders';
 import { lockdRuns, nfsPort } from '../../host/nfs/ports';
 import { run } from '../../host/programs/run';
@@ -8,7 +8,7 @@ import { stopUnit } from '../../host/programs/units';
 import { sharedStorage } from '../../host/storage/storage';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { attachedSets } from '../../xcat/attached';
+import { attachedDataSets } from '../../xcat/attached';
 import type { NfsClients } from './saved-clients';
 import { nfsRuns } from './service';
 
@@ -31,7 +31,7 @@ export async function stopServer(units: readonly string[], deadline: Deadline): 
 
 /** Where lockd outlives the server, its locks keep the shared file system busy. @throws Failure `storage-*`. */
 export async function dropLocks(deadline: Deadline): Promise<void> {
-  for (const { directory, attachments } of attachedSets()) {
+  for (const { directory, attachments } of attachedDataSets()) {
     for (const path of [directory, ...attachments.flatMap(({ siteMounts = [] }) => siteMounts)]) {
       await sharedStorage(directory, deadline, limitMs).overwrite(unlockFile, `${path}\n`);
     }
@@ -44,7 +44,7 @@ export function clientsToRecord(): NfsClients {
 }
 
 /** Makes the stopped server wait for these clients after its start. @throws Failure `unit-start`, or as runOk. */
-export async function expectClients(
+export async function restoreClientRecords(
   { v4, v3 }: NfsClients,
   mode: 'add' | 'replace',
   deadline: Deadline,
@@ -55,7 +55,7 @@ export async function expectClients(
   }
   // An already running lockd starts no grace period of its own, but honours that of NFSv4.
   const borrowsGrace = v3.length > 0 && (await lockdRuns(deadline));
-  await writeClientRecords(borrowsGrace ? [...v4, absentClient] : v4, mode, deadline);
+  await writeClientRecords(borrowsGrace ? [...v4, placeholderClient] : v4, mode, deadline);
 }
 
 /**

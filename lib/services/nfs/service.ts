@@ -2,18 +2,18 @@ import { configuredExports, currentExports, exportFiles, type NfsExport } from '
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import type { UnitDefinition } from '../../host/programs/unit-definition';
-import { isSingleNodeFileSystem, mountOf, ownFileSystem, readMounts } from '../../host/storage/mounts';
+import { isSingleNodeFileSystem, localOnlyFs, mountOf, readMounts } from '../../host/storage/mounts';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { attachedPlaces, attachedSet, attachedSets, namesOfPath } from '../../xcat/attached';
+import { attachedDataSets, attachedPathsAndSources, pathAliases, usedDataSet } from '../../xcat/attached';
 import { standardPaths } from '../../xcat/layout';
-import { runBy, type Service } from '../service';
+import { type Service, unitFields } from '../service';
 
 // The other files of this folder make the exports and the clients' locks follow the management node.
 
 export const nfs: Service = {
-  ...runBy(
+  ...unitFields(
     {
       debian: ['nfs-kernel-server', 'nfs-server'],
       redHat: ['nfs-server'],
@@ -35,7 +35,7 @@ export const nfs: Service = {
 /** Timeout for exportfs, ms. It accesses the exported paths, so dead storage blocks it. */
 const limitMs = 10_000;
 /** Begins the lines that xcatha has added to the exports files, or commented out. */
-export const exportsMark = '#xcatha';
+export const exportsCommentMarker = '#xcatha';
 /** An NFSv4.1 client reclaims nothing from a server whose scope has changed. */
 const serverScope = 'xcat-management-node';
 
@@ -69,57 +69,57 @@ export async function nfsRuns(deadline: Deadline): Promise<boolean> {
  * judges the result. @throws Failure `storage-hung`.
  */
 export async function reexport(deadline: Deadline): Promise<void> {
-  await sharedStorage(attachedSet()?.directory ?? '/install', deadline, limitMs).run(['exportfs', '-ra']);
+  await sharedStorage(usedDataSet()?.directory ?? '/install', deadline, limitMs).run(['exportfs', '-ra']);
 }
 
 /** Whether /etc/exports names a path of the management node's data. Reads local files only. */
-export function roleIsExported(): boolean {
+export function exportsSharedPaths(): boolean {
   return roleExportsAmong(configuredExports()).length > 0;
 }
 
 /** Whether xcatha has changed the exports files. */
-export function hasExportsMark(): boolean {
-  return exportFiles().some((file) => `\n${readLocalFile(file)}`.includes(`\n${exportsMark}`));
+export function editedExports(): boolean {
+  return exportFiles().some((file) => `\n${readLocalFile(file)}`.includes(`\n${exportsCommentMarker}`));
 }
 
 /** Whether the management node exports anything, as far as this node knows when it is passive. */
-export function roleUsesNfs(): boolean {
-  return roleIsExported() || hasExportsMark();
+export function xcatUsesNfs(): boolean {
+  return exportsSharedPaths() || editedExports();
 }
 
 /** Whether the NFS server serves nothing but the management node's data on this node. */
-export function exportsBelongToRole(): boolean {
+export function exportsOnlyShared(): boolean {
   const all = configuredExports();
-  return roleUsesNfs() && roleExportsAmong(all).length === all.length;
+  return xcatUsesNfs() && roleExportsAmong(all).length === all.length;
 }
 
 /** Returns the current exports of the management node's data, with their clients. */
-export function roleExportsNow(): NfsExport[] {
+export function sharedExports(): NfsExport[] {
   return roleExportsAmong(currentExports()).filter(({ client }) => client !== '');
 }
 
 /** Returns a failure if a management node path in /etc/exports is not exported. */
 function exportsProblem(): Failure | undefined {
-  const now = new Set(roleExportsNow().map(({ path }) => path));
+  const now = new Set(sharedExports().map(({ path }) => path));
   // exportfs follows symbolic links: a path that is attached by one is exported under its name on the shared directory.
   const configured = new Set(roleExportsAmong(configuredExports()).map(({ path }) => path));
-  const lost = [...configured].filter((path) => !namesOfPath(path).some((name) => now.has(name)));
+  const lost = [...configured].filter((path) => !pathAliases(path).some((name) => now.has(name)));
   return lost.length > 0 ? new Failure('nfs-exports', `nfs: no longer exported: ${lost.join(', ')}`) : undefined;
 }
 
 function roleExportsAmong(exports: readonly NfsExport[]): NfsExport[] {
-  const places = exports.length > 0 ? rolePaths() : [];
+  const places = exports.length > 0 ? allSharedPaths() : [];
   return exports.filter(({ path }) => isBelow(path, places));
 }
 
 /** Returns the shared paths, both as attached and on the shared directory, and the mount point of any file system that moves with them. */
-export function rolePaths(): readonly string[] {
-  const places = attachedPlaces();
+export function allSharedPaths(): readonly string[] {
+  const places = attachedPathsAndSources();
   if (places.length === 0) return standardPaths('sqlite');
   const mounts = readMounts();
-  const moving = attachedSets().flatMap(({ directory }) => {
+  const moving = attachedDataSets().flatMap(({ directory }) => {
     const mount = mountOf(mounts, directory);
-    return mount && isSingleNodeFileSystem(mount) && !ownFileSystem(mounts, directory) ? [mount.mountPoint] : [];
+    return mount && isSingleNodeFileSystem(mount) && !localOnlyFs(mounts, directory) ? [mount.mountPoint] : [];
   });
   return [...places, ...moving];
 }

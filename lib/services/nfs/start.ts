@@ -2,18 +2,18 @@ import { hostname } from 'node:os';
 import { pauseNfs, resumeNfs } from '../../host/nfs/ports';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
-import { type RoleState, restoreOrWarn } from '../../role-state/role-state';
-import { type Running, running, servesNfs, updateState } from '../running';
+import { restoreOrWarn, type SavedState } from '../../role-state/role-state';
+import { type StartedState, servesNfs, startedState, updateState } from '../running';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
-import { holdNfsClients, isHeld, releaseNfsClients, virtualIps } from './block-clients';
+import { blockNfsClients, isNfsBlocked, releaseNfsClients, virtualIps } from './block-clients';
 import { installExports, restoreOwnExports } from './exports';
 import { noClients, readSavedClients, withNfsSaveLock } from './saved-clients';
-import { announceRestart, clientsToRecord, expectClients, stopServer } from './server';
-import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './service';
+import { announceRestart, clientsToRecord, restoreClientRecords, stopServer } from './server';
+import { editedExports, exportsOnlyShared, nfs, nfsRuns, reexport } from './service';
 
 // The NFS part of a start of xcat-services.
 //
-// The server keeps its client lists on the local disk. xcatha-clients copies them and the exports to the role state, and the next node
+// The server keeps its client lists on the local disk. xcatha-clients copies them and the exports to the saved state, and the next node
 // merges them into its own before it starts the server. The stock agents do not fit: nfsserver moves the host's one server and all of
 // /var/lib/nfs, which would end a passive node's own exports and hang statd with the storage, and nfsnotify serves only that layout.
 // exportfs needs a resource for each path and client while xCAT edits /etc/exports, and portblock needs fixed ports for mountd and lockd.
@@ -25,19 +25,19 @@ import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from './s
 export async function prepareNfs(
   asked: RequestedServices,
   except: readonly string[],
-  known: Running | undefined,
-  roleState: RoleState | undefined,
+  known: StartedState | undefined,
+  savedState: SavedState | undefined,
   { instance, deadline, log }: ActionContext,
-): Promise<Pick<Running, 'nfs' | 'restoreWarnings'>> {
+): Promise<Pick<StartedState, 'nfs' | 'restoreWarnings'>> {
   if (!asked.names.includes('nfs')) {
-    const isElsewhere = except.includes('network') || running.all(instance).some((other) => other.nfs);
+    const isElsewhere = except.includes('network') || startedState.all(instance).some((other) => other.nfs);
     return isElsewhere ? {} : { nfs: 'unmanaged' };
   }
-  if (known && servesNfs(known) && running.resources().includes(instance)) return { nfs: 'serving' };
-  if (!roleState) await restoreOwnExports();
-  if (!roleState || nfs.units().length === 0) return { nfs: 'unmanaged' };
+  if (known && servesNfs(known) && startedState.resources().includes(instance)) return { nfs: 'serving' };
+  if (!savedState) await restoreOwnExports();
+  if (!savedState || nfs.units().length === 0) return { nfs: 'unmanaged' };
   const install = async () => {
-    for (const line of await withNfsSaveLock(deadline, () => installExports(roleState)))
+    for (const line of await withNfsSaveLock(deadline, () => installExports(savedState)))
       log.warning(`nfs: the exports of the previous active node replace this node's line: ${line}`);
   };
   const restoreWarnings: string[] = [];
@@ -48,7 +48,7 @@ export async function prepareNfs(
 
 /** Unblocks NFS clients if the resource has no NFS server to take over. Never throws. */
 export async function startWithoutNfs(
-  { nfs: stage, services }: Running,
+  { nfs: stage, services }: StartedState,
   asked: RequestedServices,
   context: ActionContext,
 ): Promise<void> {
@@ -57,7 +57,7 @@ export async function startWithoutNfs(
   try {
     if (stage === 'starting') updateState(instance, () => ({ nfs: 'serving' }));
     // The site has excluded the NFS server from the cluster's control.
-    if (!asked.names.includes('nfs') && hasExportsMark()) {
+    if (!asked.names.includes('nfs') && editedExports()) {
       await restoreOwnExports();
       await reexport(deadline);
     }
@@ -73,21 +73,21 @@ export async function startWithoutNfs(
  */
 export async function takeOverNfs<T>(
   { units }: ServiceInstance,
-  { nfs: stage, nfsRanBefore }: Running,
-  roleState: RoleState | undefined,
+  { nfs: stage, nfsRanBefore }: StartedState,
+  savedState: SavedState | undefined,
   context: ActionContext,
   start: () => Promise<T>,
 ): Promise<T> {
   const { instance, node = hostname(), deadline, log } = context;
-  if (stage !== 'starting' || !roleState) return start();
+  if (stage !== 'starting' || !savedState) return start();
   const warn = (error: unknown) => void log.warning(`nfs: clients may lose their locks: ${messageOf(error)}`);
   const ips = virtualIps();
-  const servesOwn = nfsRanBefore && !exportsBelongToRole();
+  const servesOwn = nfsRanBefore && !exportsOnlyShared();
   const [saved, runs] = await Promise.all([
-    readSavedClients(roleState).catch(warn),
+    readSavedClients(savedState).catch(warn),
     nfsRuns(deadline),
-    holdNfsClients(
-      ips.filter((ip) => !isHeld(ip)),
+    blockNfsClients(
+      ips.filter((ip) => !isNfsBlocked(ip)),
       context,
     ),
     servesOwn && pauseNfs(deadline).catch(warn),
@@ -98,7 +98,7 @@ export async function takeOverNfs<T>(
   try {
     if (runs) await stopServer(units, deadline);
     // Old records of this node would make the grace period wait for clients that have gone.
-    await expectClients(all, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
+    await restoreClientRecords(all, saved && !servesOwn ? 'replace' : 'add', deadline).catch(warn);
     return await start();
   } finally {
     updateState(instance, () => ({ nfs: 'serving' }));

@@ -1,31 +1,31 @@
 import { hostname } from 'node:os';
 import { listeningPorts } from '../../host/network/ports';
-import { announceUnderOwnName, cancelNotifications, forgetLockHolders } from '../../host/nfs/lock-holders';
+import { cancelNotifications, forgetLockHolders, notifyAsOwnHostname } from '../../host/nfs/lock-holders';
 import { lockdRuns, nfsPort, pauseNfs, resumeNfs } from '../../host/nfs/ports';
 import { run } from '../../host/programs/run';
 import { startUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';
-import type { RoleState } from '../../role-state/role-state';
-import { type Running, running, servesNfs } from '../running';
+import type { SavedState } from '../../role-state/role-state';
+import { type StartedState, servesNfs, startedState } from '../running';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
-import { holdNfsClients, virtualIps } from './block-clients';
+import { blockNfsClients, virtualIps } from './block-clients';
 import { saveExports, withdrawExports } from './exports';
 import { type NfsClients, noClients, saveClients, withNfsSaveLock } from './saved-clients';
-import { announceRestart, clientsToRecord, dropLocks, expectClients, stopServer } from './server';
-import { exportsBelongToRole, hasExportsMark, nfsRuns, roleExportsNow, rolePaths, roleUsesNfs } from './service';
+import { announceRestart, clientsToRecord, dropLocks, restoreClientRecords, stopServer } from './server';
+import { allSharedPaths, editedExports, exportsOnlyShared, nfsRuns, sharedExports, xcatUsesNfs } from './service';
 
 // The NFS part of a stop of xcat-services.
 
 const startLimitMs = 60_000;
 
 /** Call it before the resource leaves `running`: a repeated stop would save the files without the lines. Never throws. */
-export async function saveExportsBeforeStop(roleState: RoleState | undefined, context: ActionContext): Promise<void> {
+export async function saveExportsBeforeStop(savedState: SavedState | undefined, context: ActionContext): Promise<void> {
   const { instance, deadline, log } = context;
-  const state = running.resources().includes(instance) ? running.recall(instance) : undefined;
-  if (!roleState || !state || !servesNfs(state)) return;
-  await withNfsSaveLock(deadline, () => saveExports(roleState)).catch((error: unknown) =>
+  const state = startedState.resources().includes(instance) ? startedState.recall(instance) : undefined;
+  if (!savedState || !state || !servesNfs(state)) return;
+  await withNfsSaveLock(deadline, () => saveExports(savedState)).catch((error: unknown) =>
     log.warning(`the NFS exports were not saved for the next node: ${messageOf(error)}`),
   );
 }
@@ -36,22 +36,22 @@ export async function saveExportsBeforeStop(roleState: RoleState | undefined, co
  */
 export async function handOverNfs(
   { units }: ServiceInstance,
-  state: Running | undefined,
-  roleState: RoleState | undefined,
+  state: StartedState | undefined,
+  savedState: SavedState | undefined,
   context: ActionContext,
 ): Promise<void> {
   const { deadline, log } = context;
   const warn = (error: unknown) => log.warning(`nfs: ${messageOf(error)}`);
-  await holdNfsClients(virtualIps(), context);
-  if (roleState && state && servesNfs(state)) await withNfsSaveLock(deadline, () => saveClients(roleState)).catch(warn);
+  await blockNfsClients(virtualIps(), context);
+  if (savedState && state && servesNfs(state))
+    await withNfsSaveLock(deadline, () => saveClients(savedState)).catch(warn);
   const wasStarted = state !== undefined && serviceNamesOf(state.services).includes('nfs');
   // If the exports cannot be read, the server stays stopped.
-  const servesOwn =
-    attempt(exportsBelongToRole) === false && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
+  const servesOwn = attempt(exportsOnlyShared) === false && (wasStarted ? state.nfsRanBefore : await nfsRuns(deadline));
   if (servesOwn) await pauseNfs(deadline).catch(warn);
   const own = servesOwn ? clientsToRecord() : noClients;
   await stopServer(units, deadline);
-  await withdrawExports(rolePaths()).catch(warn);
+  await withdrawExports(allSharedPaths()).catch(warn);
   const keepsLocks = await lockdRuns(deadline);
   if (keepsLocks) await dropLocks(deadline).catch(warn);
   if (servesOwn) return resumeOwnExports(units, own, context);
@@ -67,9 +67,9 @@ export async function handOverNfs(
 async function resumeOwnExports(units: readonly string[], clients: NfsClients, context: ActionContext): Promise<void> {
   const { node = hostname(), deadline, log } = context;
   const warn = (error: unknown) => log.warning(`nfs: this node's own exports: ${messageOf(error)}`);
-  await expectClients(clients, 'add', deadline).catch(warn);
+  await restoreClientRecords(clients, 'add', deadline).catch(warn);
   await startUnit(units[0] ?? '', deadline.within(Math.min(startLimitMs, deadline.remaining() / 2))).catch(warn);
-  if (roleExportsNow().length > 0) {
+  if (sharedExports().length > 0) {
     log.error(
       "nfs: this node's own exports are stopped, because the shared paths could not be taken out of /etc/exports",
     );
@@ -81,9 +81,9 @@ async function resumeOwnExports(units: readonly string[], clients: NfsClients, c
 
 /** Runs at boot, before the server starts, and does the cleanup that a crash kept the stop from doing. Throws system errors. */
 export async function cleanUpNfsAtBoot(places: readonly string[], deadline: Deadline): Promise<void> {
-  if (!roleUsesNfs()) return;
-  await announceUnderOwnName();
-  if (!hasExportsMark()) return;
+  if (!xcatUsesNfs()) return;
+  await notifyAsOwnHostname();
+  if (!editedExports()) return;
   await withdrawExports(places);
   // The table of current exports has survived the crash.
   if (!listeningPorts().has('tcp', nfsPort)) await run('exportfs', ['-au'], { deadline, timeoutMs: 5000 });

@@ -1,7 +1,7 @@
-import { runBy, type Service } from '../service';
+import { type Service, unitFields } from '../service';
 
 export const ntp: Service = {
-  ...runBy({
+  ...unitFields({
     debian: ['chrony', 'ntpsec', 'ntp'],
     redHat: ['chronyd', 'ntpd'],
     suse: ['chronyd', 'ntpd'],

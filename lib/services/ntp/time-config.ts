@@ -3,23 +3,23 @@ import {
   makeOverridesPermanent,
   overrideFiles,
   overridesRecordPath,
-  restoreOwnFiles,
+  restoreOriginals,
 } from '../../host/files/file-override';
-import { withFields } from '../../host/files/json';
+import { ifValid } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { run } from '../../host/programs/run';
 import { restartUnit } from '../../host/programs/units';
-import { forget, recall, remember } from '../../host/run-state';
+import { dropState, loadState, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { RoleState } from '../../role-state/role-state';
+import type { SavedState } from '../../role-state/role-state';
 import { ntp } from './service';
 
 // makentp configures the time service of the node that it runs on, and only that configuration lets compute nodes query the time. It
 // replaces the next active node's own configuration until that node is passive again. The service itself runs on every node.
 
-/** In the role state: `Saved`. In the run state: the text of this node's file when it was last saved or restored. */
+/** In the saved state: `Saved`. In the run state: the text of this node's file when it was last saved or restored. */
 const recordName = 'time-config';
 const overrideName = 'time-config-before';
 const restartMs = 20_000;
@@ -54,16 +54,16 @@ export function isFromMakentp(text: string): boolean {
  * Installs the saved configuration and restarts the time service. If the service does not start with it, the node gets its own back.
  * @throws Failure `storage-*`, `unit-start`; system errors.
  */
-export async function restoreTimeConfig(roleState: RoleState, log: Log): Promise<void> {
+export async function restoreTimeConfig(savedState: SavedState, log: Log): Promise<void> {
   const service = timeService();
   if (!service) return;
-  const saved = await readSaved(roleState);
-  if (!saved) return saveTimeConfig(roleState);
+  const saved = await readSaved(savedState);
+  if (!saved) return saveTimeConfig(savedState);
   try {
     if (saved.text !== '' && saved.text !== readLocalFile(service.path))
-      await install(saved, service, roleState.deadline, log);
+      await install(saved, service, savedState.deadline, log);
   } finally {
-    remember(recordName, readLocalFile(service.path) ?? '');
+    storeState(recordName, readLocalFile(service.path) ?? '');
   }
 }
 
@@ -79,29 +79,29 @@ async function install(saved: Saved, { daemon, unit, path }: TimeService, deadli
     log.info(`${path} is the configuration that makentp wrote for the management node`);
   } catch (error) {
     log.warning(`this node keeps its own ${path}, because the one from makentp fails here: ${messageOf(error)}`);
-    await restoreOwnFiles(overrideName);
+    await restoreOriginals(overrideName);
     await restartUnit(unit, deadline.within(restartMs));
   }
 }
 
 /** Saves this node's configuration if it has changed since the start, or none is saved yet. @throws Failure `storage-*`. */
-export async function saveTimeConfig(roleState: RoleState): Promise<void> {
+export async function saveTimeConfig(savedState: SavedState): Promise<void> {
   const service = timeService();
   if (!service) return;
   const text = readLocalFile(service.path) ?? '';
-  const before = recall(recordName);
+  const before = loadState(recordName);
   if (before === text) return;
   // Without a start to compare with, this node's file may be older than the saved one.
-  if (before === undefined && (!isFromMakentp(text) || (await readSaved(roleState)))) return;
-  await roleState.write(recordName, { daemon: service.daemon, text: isFromMakentp(text) ? text : '' } satisfies Saved);
-  remember(recordName, text);
+  if (before === undefined && (!isFromMakentp(text) || (await readSaved(savedState)))) return;
+  await savedState.write(recordName, { daemon: service.daemon, text: isFromMakentp(text) ? text : '' } satisfies Saved);
+  storeState(recordName, text);
 }
 
 /** Gives this node its own configuration back, and has the time service load it. Throws system errors. */
 export async function restoreOwnTimeConfig(deadline: Deadline, log: Log): Promise<void> {
-  forget(recordName);
+  dropState(recordName);
   if (!existsSync(overridesRecordPath(overrideName))) return;
-  for (const path of await restoreOwnFiles(overrideName)) {
+  for (const path of await restoreOriginals(overrideName)) {
     log.warning(
       `the time service keeps the configuration that it got while this node was active; the original is ${path}`,
     );
@@ -115,9 +115,9 @@ export async function restoreOwnTimeConfig(deadline: Deadline, log: Log): Promis
  * Makes the saved configuration permanent on a node that keeps running xCAT without the cluster. Returns where the node's own is kept.
  * @throws as restoreTimeConfig.
  */
-export async function makeTimeConfigPermanent(roleState: RoleState, log: Log): Promise<string[]> {
-  await restoreTimeConfig(roleState, log);
-  forget(recordName);
+export async function makeTimeConfigPermanent(savedState: SavedState, log: Log): Promise<string[]> {
+  await restoreTimeConfig(savedState, log);
+  dropState(recordName);
   return makeOverridesPermanent(overrideName);
 }
 
@@ -128,6 +128,6 @@ function timeService(): TimeService | undefined {
   return { daemon: 'chronyd', unit, path: timeConfigFiles[existsSync('/etc/chrony') ? 'chronyDebian' : 'chrony'] };
 }
 
-async function readSaved(roleState: RoleState): Promise<Saved | undefined> {
-  return withFields<Saved>(await roleState.read(recordName), { daemon: 'string', text: 'string' });
+async function readSaved(savedState: SavedState): Promise<Saved | undefined> {
+  return ifValid<Saved>(await savedState.read(recordName), { daemon: 'string', text: 'string' });
 }

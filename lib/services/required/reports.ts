@@ -1,15 +1,15 @@
 import { unitProcesses } from '../../host/programs/unit-processes';
-import { ResourceMemory } from '../../host/run-state';
+import { PerResourceState } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { type Attribute, attributeOf, nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
-import { openRoleState } from '../../role-state/role-state';
-import { catalogue, isIndependent, serviceNames } from '../catalogue';
+import { openSavedState } from '../../role-state/role-state';
+import { catalogue, needsOwnPackage, serviceNames } from '../catalogue';
 import { programOf } from '../packages';
-import type { Running } from '../running';
+import type { StartedState } from '../running';
 import type { RequestedServices, RequiredService } from '../selection';
 import { installedServices, writeServiceRecord } from './required-services';
 
@@ -18,21 +18,25 @@ import { installedServices, writeServiceRecord } from './required-services';
 const limitMs = 3000;
 
 /** What each resource has last recorded: a monitor writes only when that has changed. */
-export const lastRecorded = new ResourceMemory<{ readonly text: string }>('recorded-services', 'xcat-services', {
+export const lastReported = new PerResourceState<{ readonly text: string }>('recorded-services', 'xcat-services', {
   text: 'string',
 });
 
 /** Records the services of a resource for the next node, and reports those that run. Never throws: the next monitor tries again. */
-export async function recordServices(known: Running, asked: RequestedServices, context: ActionContext): Promise<void> {
+export async function recordServices(
+  known: StartedState,
+  asked: RequestedServices,
+  context: ActionContext,
+): Promise<void> {
   const { instance, node, deadline, log } = context;
   const { expected, running } = servicesOf(known, asked);
   const text = JSON.stringify([asked, expected, running]);
-  if (lastRecorded.recall(instance)?.text === text) return;
+  if (lastReported.recall(instance)?.text === text) return;
   try {
     const isReported = publish(nodeAttributes.runningServices(instance), running, deadline);
-    const roleState = await openRoleState(node, deadline);
-    if (roleState) await writeServiceRecord(instance, { asked, expected }, roleState);
-    if (await isReported) lastRecorded.remember(instance, { text });
+    const savedState = await openSavedState(node, deadline);
+    if (savedState) await writeServiceRecord(instance, { asked, expected }, savedState);
+    if (await isReported) lastReported.remember(instance, { text });
   } catch (error) {
     log.warning(`the list of services was not saved for the next node: ${messageOf(error)}`);
   }
@@ -40,7 +44,7 @@ export async function recordServices(known: Running, asked: RequestedServices, c
 
 /** For a probe: reports the installed services, those that the resource runs here, and support for the readiness test. Never throws. */
 export async function reportServices(
-  known: Running | undefined,
+  known: StartedState | undefined,
   asked: RequestedServices,
   { instance, deadline }: ActionContext,
 ): Promise<void> {
@@ -52,20 +56,20 @@ export async function reportServices(
 }
 
 /** The services that `node` had installed when it was last probed; undefined where it has not reported them. */
-export function installedOn(node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
+export function servicesInstalledOn(node: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
   return query(nodeAttributes.installedServices, node, deadline);
 }
 
 /** The services that a resource runs on `node`; undefined where it has not reported them. */
-export function runningOn(node: string, resource: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
+export function servicesOn(node: string, resource: string, deadline: Deadline): Promise<RequiredService[] | undefined> {
   return query(nodeAttributes.runningServices(resource), node, deadline);
 }
 
-function servicesOf(known: Running, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
+function servicesOf(known: StartedState, asked: RequestedServices): Record<'expected' | 'running', RequiredService[]> {
   const { services, pendingConfig = [], missing = [] } = known;
   const hasProcess = (unit: string) => unitProcesses(unit).length > 0;
   const started = services.map(({ name, units: [unit = ''] }) => ({ name, unit }));
-  const isAsked = ({ name }: RequiredService) => asked.names.includes(name) && isIndependent(name);
+  const isAsked = ({ name }: RequiredService) => asked.names.includes(name) && needsOwnPackage(name);
   const runs = ({ name, unit }: RequiredService) =>
     pendingConfig.includes(name) || catalogue[name].inKernel || hasProcess(unit);
   const own = started.filter(isAsked);

@@ -1,7 +1,7 @@
-import { withFields } from '../../host/files/json';
-import type { RoleState } from '../../role-state/role-state';
+import { ifValid } from '../../host/files/json';
+import type { SavedState } from '../../role-state/role-state';
 import type { SiteTable } from '../../xcat/client';
-import { catalogue, isIndependent, type ServiceName, serviceNames, unitsOf } from '../catalogue';
+import { catalogue, needsOwnPackage, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer, savedConsoleServer } from '../consoles';
 import { configuredUnit } from '../data/record';
 import { dhcpUnits, wantedDhcp } from '../dhcp/dhcpd';
@@ -11,7 +11,7 @@ import type { RequestedServices, RequiredService } from '../selection';
 // A resource runs the services that its node has installed. So that none is dropped unnoticed on a node that lacks a package, the role
 // state records which ones it has been running. A site drops a service with the parameter `except` or `services`.
 
-/** What is saved in the role state for each resource. */
+/** What is saved in the saved state for each resource. */
 export interface ServiceRecord {
   /** The services that its last valid parameters requested. Undefined if an earlier release ran it. */
   readonly asked?: RequestedServices | undefined;
@@ -26,26 +26,26 @@ function recordName(resource: string): string {
  * Reads the record of a resource. Earlier releases kept none, so DNS, DHCP and consoles are inferred from what they saved. @throws Failure
  * `storage-*`.
  */
-export async function readServiceRecord(resource: string, roleState: RoleState): Promise<ServiceRecord> {
-  const record = withFields<ServiceRecord>(await roleState.read(recordName(resource)), { expected: 'list' });
+export async function readServiceRecord(resource: string, savedState: SavedState): Promise<ServiceRecord> {
+  const record = ifValid<ServiceRecord>(await savedState.read(recordName(resource)), { expected: 'list' });
   if (record) return record;
-  const consoles = await savedConsoleServer(roleState);
+  const consoles = await savedConsoleServer(savedState);
   const units = {
-    named: await configuredUnit('named', roleState),
-    dhcpd: await configuredUnit('dhcpd', roleState),
+    named: await configuredUnit('named', savedState),
+    dhcpd: await configuredUnit('dhcpd', savedState),
     ...(consoles && { [consoles]: catalogue[consoles].candidates()[0] }),
   } as Partial<Record<ServiceName, string>>;
   return { expected: serviceNames.flatMap((name) => (units[name] ? [{ name, unit: units[name] }] : [])) };
 }
 
 /** @throws Failure `storage-*`. */
-export function writeServiceRecord(resource: string, record: ServiceRecord, roleState: RoleState): Promise<void> {
-  return roleState.write(recordName(resource), record);
+export function writeServiceRecord(resource: string, record: ServiceRecord, savedState: SavedState): Promise<void> {
+  return savedState.write(recordName(resource), record);
 }
 
 /** The services that this node has the software for, once for each unit. */
 export function installedServices(): RequiredService[] {
-  return serviceNames.filter(isIndependent).flatMap((name) => unitsOf(name).map((unit) => ({ name, unit })));
+  return serviceNames.filter(needsOwnPackage).flatMap((name) => unitsOf(name).map((unit) => ({ name, unit })));
 }
 
 /** The expected services that are still asked for and are not installed. */

@@ -1,9 +1,9 @@
 import type { Deadline } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
-import { roleStateIn } from '../../role-state/role-state';
+import { savedStateIn } from '../../role-state/role-state';
 import { type ServiceName, serviceNames } from '../catalogue';
 import { type RequiredService, requestedServices, servicesProblem } from '../selection';
-import { runningOn } from './reports';
+import { servicesOn } from './reports';
 import { readServiceRecord } from './required-services';
 
 /** The resources of the agent xcat-services. */
@@ -13,7 +13,7 @@ export const serviceResources = ['xcat-network', 'xcat-services'] as const;
 type ResourceParameters = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 /** The services that a node needs for a complete takeover. */
-export interface RoleServices {
+export interface ManagedServices {
   /** The services that the parameters request. */
   readonly asked: readonly ServiceName[];
   /** Those of them that the management node runs. */
@@ -24,17 +24,17 @@ export interface RoleServices {
  * Returns the management node's services as `activeNode` reports them. If no node is active, or it runs an earlier release, reads the
  * record in the shared `directory` if possible. Returns undefined if neither source is available. Never throws.
  */
-export async function roleServices(
+export async function managedServices(
   parameters: ResourceParameters,
   activeNode: string | undefined,
   directory: string | undefined,
   deadline: Deadline,
-): Promise<RoleServices | undefined> {
+): Promise<ManagedServices | undefined> {
   const asked: ServiceName[] = [];
   const running: RequiredService[] = [];
   for (const resource of serviceResources.filter((id) => id in parameters)) {
     const names = requestedByParameters(parameters[resource]);
-    const reported = activeNode === undefined ? undefined : await runningOn(activeNode, resource, deadline);
+    const reported = activeNode === undefined ? undefined : await servicesOn(activeNode, resource, deadline);
     const own = reported ?? (await recorded(resource, directory, deadline)) ?? [];
     asked.push(...names);
     running.push(...own.filter(({ name }) => names.includes(name)));
@@ -63,5 +63,5 @@ export function configuredServices(parameters: ResourceParameters | undefined): 
 
 async function recorded(resource: string, directory: string | undefined, deadline: Deadline) {
   if (directory === undefined) return undefined;
-  return (await readServiceRecord(resource, roleStateIn(directory, deadline)).catch(() => undefined))?.expected;
+  return (await readServiceRecord(resource, savedStateIn(directory, deadline)).catch(() => undefined))?.expected;
 }

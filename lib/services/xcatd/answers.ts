@@ -4,12 +4,12 @@ import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { attachedSet, predatesSharedData } from '../../xcat/attached';
+import { startedBeforeAttach, usedDataSet } from '../../xcat/attached';
 import { engineOf } from '../../xcat/cfgloc';
 import { type DatabaseInUse, databaseInUse, readSite, type SiteTable } from '../../xcat/client';
 import { configurationDirectory } from '../../xcat/layout';
 import { nodeRecordFile } from '../../xcat/records/node-record';
-import type { Running } from '../running';
+import type { StartedState } from '../running';
 import { xcatdProcesses } from './service';
 
 // Whether the right xcatd answers: on the attached data, with the expected database, and on this node alone.
@@ -21,7 +21,7 @@ interface ExpectedDatabase {
 
 /** Asks xcatd over TLS. Returns its site table, and the problem that the answers show, if any. @throws as readSite; `wrong-data`. */
 export async function askXcatd(
-  { site: known, ...expected }: Running & ExpectedDatabase,
+  { site: known, ...expected }: StartedState & ExpectedDatabase,
   deadline: Deadline,
 ): Promise<{ readonly site: SiteTable; readonly problem: Failure | undefined }> {
   const wrongData = await wrongDataProblem(deadline);
@@ -54,7 +54,7 @@ export function databaseProblem(
  */
 async function wrongDataProblem(deadline: Deadline): Promise<Failure | undefined> {
   const pids = xcatdProcesses().filter((pid) => commandLine(pid).startsWith('xcatd: '));
-  if (pids.some(predatesSharedData)) {
+  if (pids.some(startedBeforeAttach)) {
     const text = 'xcatd was started before the shared data was attached, and still uses the local data';
     return new Failure('wrong-data', text);
   }
@@ -90,9 +90,9 @@ const connectTimeoutMs = 1000;
  * Returns a notice if xcatd also runs on another cluster node, where it uses that node's local tables. An upgrade of xCAT starts it on
  * every node (docs/xcat.md, section 8). No monitor runs on a passive node, so the active node checks over the network.
  */
-export async function xcatdElsewhere(
+export async function xcatdOnOtherNodeNotice(
   thisNode: string | undefined,
-  { services, site }: Running,
+  { services, site }: StartedState,
   deadline: Deadline,
 ): Promise<string[]> {
   if (thisNode === undefined || !services.some(({ name }) => name === 'xcatd')) return [];
@@ -109,7 +109,7 @@ export async function xcatdElsewhere(
 
 /** A host keeps its own xcatd until its set-up. If the storage does not answer, it counts as set up. */
 async function isSetUp(node: string, deadline: Deadline): Promise<boolean> {
-  const directory = attachedSet()?.directory;
+  const directory = usedDataSet()?.directory;
   return (
     directory === undefined ||
     nodeRecordFile(directory, node)

@@ -4,10 +4,10 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
-import type { RoleState } from '../../role-state/role-state';
-import { certificateIn, handshakeFiles, isValidAt, type Period, periodOf } from '../../xcat/certificates';
+import type { SavedState } from '../../role-state/role-state';
+import { certificateIn, isValidAt, type Period, periodOf, tlsFiles } from '../../xcat/certificates';
 import { readTableFile, type SiteTable } from '../../xcat/client';
-import { policyObstacle } from './policy';
+import { policyDenialCause } from './policy';
 
 /** How a refusal shows depends on the versions of TLS and of Perl's modules, so an invalid certificate may be behind any of these. */
 const refusals = ['xcatd-certificates', 'xcatd-denies', 'xcatd-silent', 'xcat-table'];
@@ -19,16 +19,16 @@ const refusals = ['xcatd-certificates', 'xcatd-denies', 'xcatd-silent', 'xcat-ta
 export async function xcatdFault(
   { id }: Pick<Failure, 'id'>,
   site: SiteTable,
-  roleState: RoleState,
+  savedState: SavedState,
 ): Promise<Failure | undefined> {
   if (!refusals.includes(id)) return undefined;
-  const missing = id === 'xcatd-certificates' ? await missingCertificate(site, roleState) : undefined;
-  const fault = missing ?? (await outdatedCertificate(site, roleState));
-  return fault ?? (id === 'xcatd-denies' ? policyFault(roleState.deadline) : undefined);
+  const missing = id === 'xcatd-certificates' ? await missingCertificate(site, savedState) : undefined;
+  const fault = missing ?? (await outdatedCertificate(site, savedState));
+  return fault ?? (id === 'xcatd-denies' ? policyFault(savedState.deadline) : undefined);
 }
 
-async function missingCertificate(site: SiteTable, { directory, storage }: RoleState): Promise<Failure | undefined> {
-  for (const paths of handshakeFiles(site.configDirectory)) {
+async function missingCertificate(site: SiteTable, { directory, storage }: SavedState): Promise<Failure | undefined> {
+  for (const paths of tlsFiles(site.configDirectory)) {
     const kinds = await storage.kinds(paths.map((path) => directory + path));
     const missing = paths.filter((_path, index) => kinds[index] === 'absent');
     // If both are gone, something may be mounted over their directory on this host.
@@ -38,10 +38,10 @@ async function missingCertificate(site: SiteTable, { directory, storage }: RoleS
   return undefined;
 }
 
-async function outdatedCertificate(site: SiteTable, { storage, deadline }: RoleState): Promise<Failure | undefined> {
+async function outdatedCertificate(site: SiteTable, { storage, deadline }: SavedState): Promise<Failure | undefined> {
   const now = new Date();
   const clocks = [now, ...(await differingClocks(now, deadline))];
-  for (const file of handshakeFiles(site.configDirectory).flat()) {
+  for (const file of tlsFiles(site.configDirectory).flat()) {
     const certificate = certificateIn(file, await storage.read(storage.directory + file));
     const period = certificate && periodOf(certificate);
     if (period && !clocks.some((time) => isValidAt(period, time))) return outdated(file, period, now);
@@ -73,6 +73,6 @@ async function policyFault(deadline: Deadline): Promise<Failure | undefined> {
   if (rules.length === 0 && (await readTableFile('site', deadline)).length === 0) return undefined;
   // xcatd names a client by the reverse lookup of its address, without the domain.
   const { stdout } = await run('getent', ['hosts', '127.0.0.1'], { deadline, timeoutMs: 3000 });
-  const obstacle = policyObstacle(rules, /^\S+\s+([^\s.]+)/.exec(stdout)?.[1]);
+  const obstacle = policyDenialCause(rules, /^\S+\s+([^\s.]+)/.exec(stdout)?.[1]);
   return obstacle === undefined ? undefined : new Failure('policy-denies', obstacle);
 }

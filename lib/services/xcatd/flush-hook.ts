@@ -14,14 +14,14 @@ import { tftpHookText } from './tftp-hook';
 export const flushHookFile = '/opt/xcat/lib/perl/xCAT_schema/xcatha.pm';
 
 /** The commands that write files which the next active node needs. */
-export const flushedCommands = [
+export const commandsNeedingFlush = [
   ...['nodeset', 'rinstall', 'winstall', 'makehosts', 'makedns', 'makedhcp'],
   ...['mknb', 'copycds', 'genimage', 'packimage'],
   // The last request of a genimage whose client has built the image itself.
   'saveimgdata',
 ];
 
-/** `flush`: the program to run after one of `flushedCommands`, with its name. `tables`: the directory of the SQLite files. */
+/** `flush`: the program to run after one of `commandsNeedingFlush`, with its name. `tables`: the directory of the SQLite files. */
 export function flushHookText(flush: readonly string[], tables = configurationDirectory): string {
   return `# Written by xcatha while this host is the active management node. It defines no table: it makes xCAT's commands wait until their
 # results would survive a power cut. See ocf_xcat_xcat-services(7).
@@ -32,7 +32,7 @@ use IO::Handle;
 
 our %tabspec = ();
 our $request;
-my %writes_files = map { $_ => 1 } qw(${flushedCommands.join(' ')});
+my %writes_files = map { $_ => 1 } qw(${commandsNeedingFlush.join(' ')});
 my @flush = (${flush.map(perlString).join(', ')});
 my $tables = ${perlString(tables)};
 my $loading_process = $$;

@@ -9,7 +9,7 @@ const queries = { lsxcatd: '-d', tabdump: 'site' };
  * Returns what in the policy table explains that xcatd denies root's queries from `host`, and how to repair it. Undefined if the table
  * allows them. xcatd applies the first rule that matches (docs/xcat.md, section 2).
  */
-export function policyObstacle(rows: readonly Row[], host = 'localhost'): string | undefined {
+export function policyDenialCause(rows: readonly Row[], host = 'localhost'): string | undefined {
   const rules = rows
     .filter((row) => isEnabled(row) && isAny(row.noderange))
     .filter((row) => (isAny(row.name) || row.name === 'root') && (isAny(row.host) || row.host === host))

@@ -1,6 +1,6 @@
 import { uptimeSeconds } from '../../host/clock';
-import { jsonValue, withFields } from '../../host/files/json';
-import { commandLine, findProcesses, processStartTime, withoutChildren } from '../../host/programs/processes';
+import { ifValid, jsonValue } from '../../host/files/json';
+import { commandLine, findProcesses, processStartTime, topLevelPids } from '../../host/programs/processes';
 import type { Deadline } from '../../ocf/deadline';
 import { succeeds } from '../../ocf/failure';
 import { printable } from '../../ocf/parameters';
@@ -26,7 +26,7 @@ export function runningRequests(): XcatdRequests {
   const pids = findProcesses((words) => words.startsWith(prefix) && !harmless.test(words));
   const bootedAt = Date.now() / 1000 - uptimeSeconds();
   // The plugins of a request run in child processes with the same title.
-  const requests = withoutChildren(pids)
+  const requests = topLevelPids(pids)
     .map((pid) => ({
       pid,
       title: commandLine(pid).slice(prefix.length, prefix.length + titleLength),
@@ -46,7 +46,7 @@ export function publishRequests(requests: XcatdRequests): Promise<boolean> {
 /** The requests that `node` has published; undefined where it does not report them. */
 export async function publishedRequests(node: string, deadline: Deadline): Promise<XcatdRequests | undefined> {
   const value = (await attributeOf(node, nodeAttributes.xcatdRequests, deadline)) ?? '';
-  return withFields<XcatdRequests>(jsonValue(Buffer.from(value, 'base64url').toString()), {
+  return ifValid<XcatdRequests>(jsonValue(Buffer.from(value, 'base64url').toString()), {
     count: 'number',
     oldest: 'list',
   });

@@ -1,5 +1,5 @@
 import { uptimeSeconds } from '../../host/clock';
-import { type ListeningPorts, listenersAmong, listeningPorts, whoListens } from '../../host/network/ports';
+import { type ListeningPorts, listenerPid, listenersOfPids, listeningPorts } from '../../host/network/ports';
 import {
   commandLine,
   findProcesses,
@@ -7,19 +7,19 @@ import {
   parentOf,
   processStartTime,
   programName,
-  withoutChildren,
+  topLevelPids,
 } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { Failure } from '../../ocf/failure';
 import type { SiteTable } from '../../xcat/client';
 import { xcatdUnit } from '../../xcat/layout';
-import { runBy, type Service } from '../service';
+import { type Service, unitFields } from '../service';
 
 /** How long xcatd may take to stop before it is killed, ms. It lets a running command finish, and its unit allows 30 s. */
 export const xcatdStopTimeoutMs = 40_000;
 
 export const xcatd: Service = {
-  ...runBy([xcatdUnit]),
+  ...unitFields([xcatdUnit]),
   family: 'xcatd',
   supervisor: 'cluster',
   critical: true,
@@ -29,7 +29,7 @@ export const xcatd: Service = {
 };
 
 /** The processes of a healthy xcatd, by the titles they give themselves (docs/xcat.md, section 1): the main one first. */
-export const xcatdTitles = [
+export const xcatdPsTitles = [
   'xcatd: SSL listener',
   'xcatd: DB Access',
   'xcatd: UDP listener',
@@ -38,7 +38,7 @@ export const xcatdTitles = [
   'xcatd: Command log writer',
 ] as const;
 
-const lastTitles = [xcatdTitles[0], xcatdTitles[1]];
+const lastTitles = [xcatdPsTitles[0], xcatdPsTitles[1]];
 
 export const tftpPort = 69;
 /** How long a new xcatd may take to start all its processes, in.tftpd last, in seconds. */
@@ -63,10 +63,11 @@ function problemAmong(
 ): Failure | undefined {
   if (pids.length === 0) return new Failure('service-down', `${xcatdUnit} has no process`);
   const processes = pids.map((pid) => ({ pid, title: commandLine(pid) }));
-  const found = xcatdTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
+  const found = xcatdPsTitles.map((title) => processes.find((process) => process.title.startsWith(title)));
   // The remaining processes are ending.
-  if (found[0] === undefined) return new Failure('service-down', `xcatd: its main process "${xcatdTitles[0]}" is gone`);
-  const lost = xcatdTitles.filter((_title, index) => found[index] === undefined);
+  if (found[0] === undefined)
+    return new Failure('service-down', `xcatd: its main process "${xcatdPsTitles[0]}" is gone`);
+  const lost = xcatdPsTitles.filter((_title, index) => found[index] === undefined);
   if (lost.length > 0) {
     const titles = lost.map((title) => `"${title}"`).join(' and ');
     return new Failure('xcatd-child', `xcatd has lost ${titles}, and does not replace it`);
@@ -76,14 +77,14 @@ function problemAmong(
     return new Failure('xcatd-hung', `xcatd hangs: its process ${stopped.pid} is stopped (SIGSTOP): ${stopped.title}`);
   }
   for (const [port, owner] of [
-    [site.xcatdPort, xcatdTitles[0]],
-    [site.installPort, xcatdTitles[4]],
+    [site.xcatdPort, xcatdPsTitles[0]],
+    [site.installPort, xcatdPsTitles[4]],
   ] as const) {
     if (ports.heldBy(pids, 'tcp', port)) continue;
     // xcatd reads its ports when it starts, which may have been before or after the site table was last read here.
     const owners = processes.filter(({ title }) => title.startsWith(owner)).map(({ pid }) => pid);
-    if (listenersAmong(owners).some(({ protocol }) => protocol === 'tcp')) continue;
-    const holder = holderText('tcp', port);
+    if (listenersOfPids(owners).some(({ protocol }) => protocol === 'tcp')) continue;
+    const holder = portOwnerText('tcp', port);
     if (holder) return new Failure('port-taken', `tcp port ${port} of xcatd is held by ${holder}; stop it`);
     return new Failure('xcatd-child', `xcatd does not hold tcp port ${port}`);
   }
@@ -95,8 +96,8 @@ function problemAmong(
 }
 
 /** The process that listens on a port, for messages; undefined when none does. */
-export function holderText(protocol: 'tcp' | 'udp', port: number): string | undefined {
-  const pid = whoListens(protocol, port);
+export function portOwnerText(protocol: 'tcp' | 'udp', port: number): string | undefined {
+  const pid = listenerPid(protocol, port);
   return pid === undefined ? undefined : `process ${pid} (${programName(pid)})`;
 }
 
@@ -114,10 +115,10 @@ export function runsTftp(): boolean {
  * The processes of an xcatd that is stopping, once it accepts no more requests and has answered all: they only wait, for a fixed time
  * each. "DB Access" waits for possible clients, and on Debian and Ubuntu the main one for its in.tftpd.
  */
-export function xcatdWaitingToEnd(): number[] {
+export function idleExitingXcatdPids(): number[] {
   const left = xcatdProcesses().filter((pid) => !isTftp(commandLine(pid)));
   const isLast = left.every((pid) => lastTitles.some((title) => commandLine(pid).startsWith(title)));
-  if (!isLast || listenersAmong(left).length > 0) return [];
+  if (!isLast || listenersOfPids(left).length > 0) return [];
   // A program that the main process is about to run has its title for a moment.
   return left.filter((pid) => !(isMain(commandLine(pid)) && left.includes(parentOf(pid) ?? 0)));
 }
@@ -133,12 +134,12 @@ export function xcatdIsStarting(at: number): boolean {
   const since = Math.min(at, uptimeSeconds()) - startupSeconds;
   const isNew = (pid: number) => (processStartTime(pid) ?? 0) > since;
   // The process of each connection has the main one's title until its handshake is complete.
-  const main = withoutChildren(findProcesses(isMain));
+  const main = topLevelPids(findProcesses(isMain));
   return main.some(isNew) || findProcesses((words) => startupCommands.test(words)).length > 0;
 }
 
 function isMain(words: string): boolean {
-  return words.startsWith(xcatdTitles[0]);
+  return words.startsWith(xcatdPsTitles[0]);
 }
 
 /** Requests for the location of a node's console: only console servers send them, and they change nothing. */

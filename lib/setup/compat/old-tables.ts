@@ -1,6 +1,6 @@
 import { databaseFor } from '../../database/engines';
 import type { OriginalServerState } from '../../database/provision';
-import { provisionFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisions';
 import { readLocalFile } from '../../host/files/local-file';
 import { stopUnit } from '../../host/programs/units';
 import { databaseContext, startXcatd, stopXcatd } from '../../local-services';
@@ -44,7 +44,7 @@ function oldMemos({ journal }: RemovalContext): { readonly attributes?: OldAttri
 }
 
 /** Returns the units that an earlier release started for the set-up and left running. */
-export function startedForOldSetup(context: RemovalContext): string[] {
+export function unitsLeftByOldSetup(context: RemovalContext): string[] {
   const { server } = oldMemos(context).moved ?? {};
   return [
     ...(context.journal.pastMemo<{ readonly started: boolean }>('xcat')?.started ? [xcatdUnit] : []),
@@ -79,7 +79,7 @@ async function restoreOldDatabase(known: OldDatabase): Promise<void> {
   const { cfgloc, engine, server, from = 'sqlite' } = known;
   await putCfgloc(cfgloc?.includes('|') ? [cfgloc, ...password].join('|') : cfgloc);
   const deadline = Deadline.in(limitMs);
-  const provision = provisionFor(engine);
+  const provision = provisionerFor(engine);
   if (known.hosts) await provision?.close(server, known.hosts, deadline);
   if (known.created && provision) {
     await provision.start(server, deadline);

@@ -1,7 +1,7 @@
 import { resourceFile } from '../../features/drbd/resource-file';
-import { acceptHost } from '../../features/drbd/steps';
+import { addReplacementPeer } from '../../features/drbd/steps';
 import { readLocalFile } from '../../host/files/local-file';
-import { anything, fields, matching, requireShape } from '../../host/files/shape';
+import { anything, fields, matching, requireValid } from '../../host/files/shape';
 import { sharedStorage } from '../../host/storage/storage';
 import { openSyslog } from '../../host/syslog';
 import { storageFacts } from '../../inspection/facts/shared-directory';
@@ -10,15 +10,15 @@ import { noLog } from '../../ocf/log';
 import { queryCib, thisNode } from '../../pacemaker/access';
 import { clusterNodes } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { roleStateIn } from '../../role-state/role-state';
+import { savedStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
-import { type RelayedView, type RelayRequests, requestShapes } from '../../runner/relay/protocol';
-import { adoptInterfaces } from '../../services/dhcp/adopt-interfaces';
+import { type RelayRequests, requestShapes, type SharedDirectoryInfo } from '../../runner/relay/protocol';
+import { storeNicsInTables } from '../../services/dhcp/adopt-interfaces';
 import { savedHostKeys } from '../../services/ssh';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import { type Manifest, readManifest } from '../../xcat/records/manifest';
 import { forgetNodes, putNodeRecord } from '../node-records';
-import { admitClients } from '../steps/database';
+import { grantClientAccess } from '../steps/database';
 import { trustNames } from '../steps/policy';
 
 // What the active node does for the set-up of another node.
@@ -49,21 +49,21 @@ const handlers: {
   },
   async admit({ directory }, { database, ip }) {
     if (database !== (await manifestIn(directory))?.database) throw new Error(`xCAT does not run on ${database}`);
-    await admitClients(database, ip);
+    await grantClientAccess(database, ip);
     await trustNames(clusterNodes(await queryCib()));
   },
   async interfaces({ directory }) {
     const deadline = Deadline.in(limitMs);
-    await adoptInterfaces(roleStateIn(directory, deadline), false, { node: await thisNode(), deadline, log: noLog });
+    await storeNicsInTables(savedStateIn(directory, deadline), false, { node: await thisNode(), deadline, log: noLog });
   },
-  replicate: ({ node }, details) => acceptHost(node, details),
+  replicate: ({ node }, details) => addReplacementPeer(node, details),
 };
 
 /** Validates and performs a request. @throws any error, for the requesting node to report. */
 export async function handleRequest(node: string, request: unknown): Promise<unknown> {
   const envelope = fields({ name: matching(/^[a-z-]{1,40}$/), details: anything });
-  const { name, details } = requireShape(request, envelope, 'the request');
-  const directory = attachedSet()?.directory;
+  const { name, details } = requireValid(request, envelope, 'the request');
+  const directory = usedDataSet()?.directory;
   if (directory === undefined) throw new Error('the management node has stopped there');
   if (!isKnown(name)) throw new Error(`its xcatha does not know the request "${name}": upgrade it`);
   openSyslog('xcatha-setup')(`request from the set-up of ${node}: ${name}`);
@@ -75,24 +75,24 @@ function isKnown(name: string): name is keyof RelayRequests {
 }
 
 function perform<Name extends keyof RelayRequests>(asker: Requester, name: Name, details: unknown): Promise<unknown> {
-  return handlers[name](asker, requireShape(details, requestShapes[name], `the request "${name}"`));
+  return handlers[name](asker, requireValid(details, requestShapes[name], `the request "${name}"`));
 }
 
 function manifestIn(directory: string): Promise<Manifest | undefined> {
   return readManifest(directory, Deadline.in(limitMs));
 }
 
-async function viewOf(directory: string): Promise<RelayedView> {
+async function viewOf(directory: string): Promise<SharedDirectoryInfo> {
   const deadline = Deadline.in(limitMs);
   const storage = await storageFacts(directory, deadline);
-  const roleState = roleStateIn(directory, deadline);
+  const savedState = savedStateIn(directory, deadline);
   const paths = (storage.manifest?.paths ?? []).map((path) => `${directory}${path}`);
   const kinds = await sharedStorage(directory, deadline).kinds(paths);
   return {
     storage,
     kinds: Object.fromEntries(paths.map((path, at) => [path, kinds[at]])),
-    site: await readSavedSite(roleState),
-    hostKeys: await savedHostKeys(roleState),
+    site: await readSavedSite(savedState),
+    hostKeys: await savedHostKeys(savedState),
     drbdFile: readLocalFile(resourceFile),
   };
 }

@@ -2,27 +2,27 @@ import { shareddata } from '../../cluster/configuration/resources';
 import { registeredParameters } from '../../cluster/state/group';
 import {
   isAnyRegistered,
-  outdatedPaths,
-  type Retired,
+  type RetiredItems,
   retireCommand,
-  stillRegistered,
+  retiredButRegistered,
+  staleSharesByNode,
 } from '../../cluster/state/retired';
 import type { Retirement } from '../../features/feature';
-import { retirables } from '../../features/features';
+import { retirableOptions } from '../../features/features';
 import { problem } from '../../findings/finding';
 import { remedy, undoRun } from '../../findings/remedy';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
 import { configuredSettings } from '../../inspection/facts/settings';
 import { storageFacts } from '../../inspection/facts/shared-directory';
-import { groupNode } from '../../inspection/rules/admission';
+import { nodeRunningGroup } from '../../inspection/rules/admission';
 import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
 import type { Options } from '../../options';
 import { OwnerLease } from '../../runner/owner-lease';
 import { Refusal } from '../../runner/refusal';
-import { attachedBy } from '../../xcat/attached';
-import { localSet } from '../../xcat/records/local-set';
+import { dataSetOfResource } from '../../xcat/attached';
+import { localSetId } from '../../xcat/records/local-set';
 
 const lookMs = 60_000;
 
@@ -30,13 +30,13 @@ const lookMs = 60_000;
 export async function examineRetirement(given: Options, log: Log): Promise<Retirement> {
   const deadline = Deadline.in(lookMs);
   const earlier = Journal.read();
-  if (!earlier || localSet() === undefined) throw new Refusal(['this node is not set up']);
+  if (!earlier || localSetId() === undefined) throw new Refusal(['this node is not set up']);
   const request = await requestOf(given, earlier, deadline);
   const cluster = await queryCluster({ deadline });
   const { cib, node } = cluster;
   const settings = registeredParameters(cib) && configuredSettings(cib);
   if (!settings) throw new Refusal(['the management node is not registered: finish its set-up or its removal first']);
-  const isActive = groupNode(cluster) === node && attachedBy(shareddata.name) !== undefined;
+  const isActive = nodeRunningGroup(cluster) === node && dataSetOfResource(shareddata.name) !== undefined;
   if (isAnyRegistered(request, cib)) requireInControl(cluster, isActive, earlier);
 
   const { directory } = settings;
@@ -44,11 +44,11 @@ export async function examineRetirement(given: Options, log: Log): Promise<Retir
     // An interrupted run has its own copy, and may end without the storage.
     if (!earlier.unfinished || isAnyRegistered(request, cib)) throw error;
   });
-  const storage = found?.manifest?.set === localSet() ? (found ?? undefined) : undefined;
-  const registered = stillRegistered(request, cib);
+  const storage = found?.manifest?.set === localSetId() ? (found ?? undefined) : undefined;
+  const registered = retiredButRegistered(request, cib);
   const recorded = isActive ? (storage?.records ?? []).flatMap(({ extraVips = [] }) => extraVips) : [];
   const known = [...registered.extraVips, ...recorded];
-  const outdated = outdatedPaths(cib)[node] ?? [];
+  const outdated = staleSharesByNode(cib)[node] ?? [];
   const options = { ...earlier.options, retire: request };
   const { mode, set } = earlier;
   return {
@@ -70,9 +70,9 @@ export async function examineRetirement(given: Options, log: Log): Promise<Retir
 }
 
 /** Reads the values as the set-up does, so that its options can be repeated. Without any, an interrupted run continues. @throws Refusal. */
-async function requestOf(given: Options, journal: Journal, deadline: Deadline): Promise<Retired> {
-  const request = {} as Record<keyof Retired, string[]>;
-  for (const { option, nameOf, resolve } of retirables) {
+async function requestOf(given: Options, journal: Journal, deadline: Deadline): Promise<RetiredItems> {
+  const request = {} as Record<keyof RetiredItems, string[]>;
+  for (const { option, nameOf, resolve } of retirableOptions) {
     const names = (given[option] ?? []).map(nameOf);
     request[option] = [...new Set(resolve ? await resolve(names, deadline) : names)].sort();
   }
@@ -91,7 +91,7 @@ async function requestOf(given: Options, journal: Journal, deadline: Deadline): 
 /** The current data is on the active node, and the cluster must stop and start resources there. @throws Refusal. */
 function requireInControl(cluster: Cluster, isActive: boolean, { unfinished }: Journal): void {
   const { node, situation } = cluster;
-  const active = groupNode(cluster);
+  const active = nodeRunningGroup(cluster);
   if (!isActive && unfinished) {
     const advice = remedy`undo the interrupted run with ${undoRun}, or continue it when this node is active again`;
     throw new Refusal([problem(`the management node no longer runs on ${node}`, advice)]);

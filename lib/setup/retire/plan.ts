@@ -1,9 +1,14 @@
-import { outdatedPaths, type Retired } from '../../cluster/state/retired';
-import { listeners, references, services, ssh } from '../../features/extra-vips/retire';
+import { type RetiredItems, staleSharesByNode } from '../../cluster/state/retired';
+import {
+  retireListenersStep,
+  retireReferencesStep,
+  retireServicesStep,
+  retireSshStep,
+} from '../../features/extra-vips/retire';
 import type { Retirement } from '../../features/feature';
-import { retirables } from '../../features/features';
-import { firstCopy, lastCopy, paths } from '../../features/shares/retire';
-import { units } from '../../features/units/retire';
+import { retirableOptions } from '../../features/features';
+import { finalCopyStep, localPathsStep, preCopyStep } from '../../features/shares/retire';
+import { retireUnitsStep } from '../../features/units/retire';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
 import { printable } from '../../ocf/parameters';
@@ -14,25 +19,25 @@ import { checkPlan, performSteps } from '../../runner/runner';
 import type { Step } from '../../runner/step';
 import { optionKey } from '../read-options';
 import { examineRetirement } from './context';
-import { journalAfter, records, start, stop, unregister } from './steps';
+import { journalWithoutRetired, start, stop, unregister, updateRecordsStep } from './steps';
 
 /**
  * The steps of `xcatha-setup retire`. Those before `unregister` can be rolled back. The other host runs the same steps afterwards, and finds
  * only its own part left to do.
  */
 export const retirementPlan: readonly Step<unknown, Retirement>[] = [
-  firstCopy,
-  references,
-  services,
+  preCopyStep,
+  retireReferencesStep,
+  retireServicesStep,
   stop,
-  lastCopy,
+  finalCopyStep,
   unregister,
-  paths,
-  units,
+  localPathsStep,
+  retireUnitsStep,
   start,
-  listeners,
-  ssh,
-  records,
+  retireListenersStep,
+  retireSshStep,
+  updateRecordsStep,
 ];
 
 /** Checks everything and returns the plan, without changing anything. @throws Refusal. */
@@ -52,10 +57,10 @@ export async function prepareRetirement(given: Options, log: Log) {
 function unknownValues(context: Retirement): string[] {
   const { request, cluster, journal, isActive } = context;
   const { cib, node } = cluster;
-  const outdated = outdatedPaths(cib)[node] ?? [];
+  const outdated = staleSharesByNode(cib)[node] ?? [];
   if (!isActive || journal.unfinished || request.shares.some((path) => outdated.includes(path))) return [];
-  const earlier = journal.pastMemos<Retired>('retire-records');
-  return retirables.flatMap(({ option, registered, leftOver }) => {
+  const earlier = journal.pastMemos<RetiredItems>('retire-records');
+  return retirableOptions.flatMap(({ option, registered, leftOver }) => {
     const present = registered(cib);
     const known = [...present, ...(leftOver?.(context) ?? []), ...earlier.flatMap((one) => one[option])];
     const flag = `--${optionKey(option)}`;
@@ -72,7 +77,7 @@ export async function performRetirement(
   signal: AbortSignal,
 ): Promise<void> {
   await performSteps(checked, context, reporter, signal);
-  const { options, past } = journalAfter(context);
+  const { options, past } = journalWithoutRetired(context);
   await context.journal.completeWith(options, [
     ...past,
     { step: 'retire-records', state: 'done', memo: context.request },

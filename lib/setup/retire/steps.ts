@@ -8,28 +8,28 @@ import {
   merge,
   verifyDraft,
 } from '../../cluster/change/draft';
-import { startAgain } from '../../cluster/change/resource-settings';
-import { namesAny } from '../../cluster/change/unregister';
+import { enableResources } from '../../cluster/change/resource-settings';
+import { refersTo } from '../../cluster/change/unregister';
 import { shareddata } from '../../cluster/configuration/resources';
 import { registeredUnits } from '../../cluster/state/followers';
 import { isAnyRegistered } from '../../cluster/state/retired';
-import { clusterSituation } from '../../cluster/state/situation';
+import { readClusterStatus } from '../../cluster/state/situation';
 import { extraVipResources } from '../../features/extra-vips/resources';
 import type { Retirement } from '../../features/feature';
-import { retirables } from '../../features/features';
-import { deleteShares, setAsideCopies, setAsidePlan, stayingShares } from '../../features/shares/retire';
-import { pause, servicesToPause } from '../../features/shares/steps';
+import { retirableOptions } from '../../features/features';
+import { archiveCopiesPlan, archiveSharedCopies, deleteShares, remainingShares } from '../../features/shares/retire';
+import { servicesToPause, stopServicesForCopy } from '../../features/shares/steps';
 import { unitResources } from '../../features/units/resources';
-import { pastWithoutUnits, runningUnits, stayingOrders } from '../../features/units/retire';
+import { historyWithoutUnits, remainingOrderConstraints, runningUnits } from '../../features/units/retire';
 import { errorOf, problem } from '../../findings/finding';
 import { showFailures } from '../../findings/remedy';
 import { resumeLoggers } from '../../host/programs/loggers';
 import { storageFacts } from '../../inspection/facts/shared-directory';
 import { Deadline } from '../../ocf/deadline';
-import { clusterAtRest, queryCib } from '../../pacemaker/access';
+import { queryCib, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../runner/step';
-import { attachedBy } from '../../xcat/attached';
+import { dataSetOfResource } from '../../xcat/attached';
 import { lastBackupFile } from '../../xcat/records/last-backup';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { putNodeRecord } from '../node-records';
@@ -62,7 +62,7 @@ export const stop: Step<StopMemo, Retirement> = {
   async run({ context, memo, note, progress }) {
     const resources = await toStop(context);
     await note({ resources: [...new Set([...(memo?.resources ?? []), ...resources])], running: runningUnits(context) });
-    await pause({ units: [], resources }, context.paths, progress);
+    await stopServicesForCopy({ units: [], resources }, context.paths, progress);
   },
 
   undo: ({ memo }) => resume(memo.resources),
@@ -78,7 +78,7 @@ async function toStop({ paths, registered, cluster, settings }: Retirement): Pro
 
 async function resume(resources: readonly string[]): Promise<void> {
   await resumeLoggers(Deadline.in(limitMs));
-  await startAgain(resources);
+  await enableResources(resources);
 }
 
 export const start: Step<never, Retirement> = {
@@ -107,7 +107,7 @@ export const unregister: Step<never, Retirement> = {
         `these constraints of your own refer to the items to retire: ${ids}; delete or change them first`,
       );
     }
-    const staying = stayingShares(context, cluster.cib);
+    const staying = remainingShares(context, cluster.cib);
     return StepPlan.todo(
       ...resourceIds(context).map((id) => `delete the resource ${id} and its constraints`),
       ...(registered.shares.length > 0 ? [`set ${shareddata.name} shares=${staying.join(',')}`] : []),
@@ -121,13 +121,13 @@ export const unregister: Step<never, Retirement> = {
       if (context.registered.shares.length > 0) await deleteShares(context, cib, draft);
       await verifyDraft(draft);
     });
-    const { allResources } = await clusterSituation();
+    const { allResources } = await readClusterStatus();
     const left = allResources.find(({ id, nodes }) => nodes.length > 0 && resourceIds(context).includes(id));
     if (left) throw errorOf(problem(`${left.id} has not stopped`, showFailures));
-    if (!attachedBy(shareddata.name)) throw new Error(`the management node has left ${context.node}`);
+    if (!dataSetOfResource(shareddata.name)) throw new Error(`the management node has left ${context.node}`);
     say(`the former cluster configuration is in ${backUpCib(cib.text)}`);
     await applyPatch(patch, {});
-    await clusterAtRest(settleMs);
+    await waitForIdleCluster(settleMs);
   },
 };
 
@@ -144,12 +144,12 @@ function constraintsOn(context: Retirement, cib: Cib): Record<'own' | 'foreign',
   const ids = generated.flatMap((one) => one.constraints.map(({ id }) => id));
   const isOwn = ({ name, attributes: { id = '', rsc } }: XmlElement) =>
     ids.includes(id) || (name === 'rsc_location' && rsc !== undefined);
-  const all = constraints(cib).filter((one) => namesAny(one, new Set(resourceIds(context))));
+  const all = constraints(cib).filter((one) => refersTo(one, new Set(resourceIds(context))));
   return { own: all.filter(isOwn), foreign: all.filter((one) => !isOwn(one)) };
 }
 
 async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Promise<void> {
-  const orders = stayingOrders(context, cib);
+  const orders = remainingOrderConstraints(context, cib);
   for (const constraint of constraintsOn(context, cib).own) {
     const order = orders.find(({ id }) => id === constraint.attributes.id);
     if (order) await merge(draft, `<${constraint.name} id="${order.id}" first="${order.first}"/>`);
@@ -160,16 +160,16 @@ async function deleteResources(context: Retirement, cib: Cib, draft: Draft): Pro
 }
 
 /** Takes what is retired out of every record from which a set-up, a backup or a removal would take it. */
-export const records: Step<never, Retirement> = {
+export const updateRecordsStep: Step<never, Retirement> = {
   id: 'retire-records',
   name: 'the records',
   title: () => "xcatha's records do not list the retired items",
 
   async check(context) {
     const { directory, journal, storage, isActive } = context;
-    const { options, past } = journalAfter(context);
+    const { options, past } = journalWithoutRetired(context);
     const plan = [
-      ...setAsidePlan(context),
+      ...archiveCopiesPlan(context),
       ...changedRecords(context).map(({ node }) => `write ${nodeRecordFile(directory, node).path}`),
     ];
     const isListedHere = !isDeepStrictEqual([options, past], [context.options, journal.past]);
@@ -184,7 +184,7 @@ export const records: Step<never, Retirement> = {
     // The copy may have taken hours.
     const storage = planned.storage && (await storageFacts(directory, Deadline.in(recordMs)));
     const context = { ...planned, storage };
-    await setAsideCopies(context, say);
+    await archiveSharedCopies(context, say);
     for (const record of changedRecords(context)) await putNodeRecord(directory, record.node, record);
   },
 };
@@ -199,12 +199,12 @@ function changedRecords({ request, storage }: Retirement): NodeRecord[] {
 }
 
 /** The options and the history in this node's journal, without what is retired. */
-export function journalAfter(context: Retirement) {
+export function journalWithoutRetired(context: Retirement) {
   const { request } = context;
   const options = { ...context.options };
-  for (const { option, nameOf } of retirables) {
+  for (const { option, nameOf } of retirableOptions) {
     const texts = options[option];
     if (texts) options[option] = texts.filter((text) => !request[option].includes(nameOf(text)));
   }
-  return { options, past: pastWithoutUnits(context) };
+  return { options, past: historyWithoutUnits(context) };
 }

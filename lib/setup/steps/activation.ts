@@ -4,28 +4,28 @@ import { parametersFor, resourceDefinitions, shareddata, vip as xcatVip } from '
 import { startedExtraVips, stopExtraVips } from '../../features/extra-vips/steps';
 import { readLocalFile } from '../../host/files/local-file';
 import { hasBlocks } from '../../host/names/text-block';
-import { addAddress, type HeldAddress, heldAddresses } from '../../host/network/addresses';
+import { addAddress, type NicAddress, nicAddresses } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
-import { ownedUnitsNow, releaseUnits } from '../../host/programs/owned-units';
-import { asidePath, attachmentState } from '../../host/storage/attachment';
-import { endangeredProcesses } from '../../host/storage/disk-holders';
-import { engineHere } from '../../inspection/facts/own-xcat';
-import { holdersText } from '../../inspection/rules/data';
+import { clusterManagedUnits, releaseUnits } from '../../host/programs/owned-units';
+import { attachmentState, originalPath } from '../../host/storage/attachment';
+import { processesToBeKilled } from '../../host/storage/disk-holders';
+import { localDatabaseEngine } from '../../inspection/facts/own-xcat';
+import { killedProcessesText } from '../../inspection/rules/data';
 import { networkServices, restartTftp, startXcatd, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { hostsRecord } from '../../role-state/hosts-entries';
-import { keysRecord } from '../../role-state/root-keys';
-import { isActiveHere, needsActivation, staysStopped } from '../../runner/membership';
+import { originalKeysRecord } from '../../role-state/root-keys';
+import { isActiveHere, needsActivation, waitsForOtherNodes } from '../../runner/membership';
 import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { claimant, releaseOwnership } from '../../shared-data/owner';
+import { ownerIdOf, releaseOwnership } from '../../shared-data/owner';
 import { mergeIntoShared } from '../../transfer/switch/covered';
-import { patienceMs, requireNoWriters } from '../../transfer/switch/writers';
+import { requireNoWriters, writerWaitMs } from '../../transfer/switch/writers';
 import { currentAttachments } from '../../xcat/attached';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
 import { manifestOf } from './data';
-import { awaitWritersOfCopy, writersIn } from './late-files';
+import { awaitSharedWriters, writersIn } from './late-files';
 import { groupOptionsOf } from './register';
 
 /**
@@ -37,7 +37,7 @@ import { groupOptionsOf } from './register';
 const limitMs = 15_000;
 
 /** Checks that no other host has the virtual address, by ARP and not by ping alone. Changes nothing. */
-export const vipFree: Step = {
+export const duplicateAddressStep: Step = {
   id: 'vip-free',
   name: 'the duplicate address check',
   title: ({ address }) => `virtual address ${address.ip} is not in use`,
@@ -63,7 +63,7 @@ interface VipMemo {
   readonly directory: string;
   readonly node: string;
   /** The address as this node held it before the set-up, if it did. xCAT may reach its database through it. */
-  readonly before: HeldAddress | undefined;
+  readonly before: NicAddress | undefined;
 }
 
 /**
@@ -82,8 +82,8 @@ export const vip: Step<VipMemo> = {
 
   async run({ context, memo, note }) {
     const { address, directory, node, hold } = context;
-    const setting = trialSetting(context);
-    const held = await heldAddresses(Deadline.in(limitMs));
+    const setting = trialAgentEnvironment(context);
+    const held = await nicAddresses(Deadline.in(limitMs));
     await note(memo ?? { setting, directory, node, before: held.find(({ ip }) => ip === address.ip) });
     await hold.take();
     await runAgent(xcatVip, 'start', setting);
@@ -92,7 +92,7 @@ export const vip: Step<VipMemo> = {
   async undo({ memo: { setting, directory, node, before } }) {
     await runAgent(xcatVip, 'stop', setting);
     if (before) await addAddress(before, Deadline.in(limitMs));
-    await releaseOwnership(directory, claimant(node), Deadline.in(limitMs));
+    await releaseOwnership(directory, ownerIdOf(node), Deadline.in(limitMs));
   },
 };
 
@@ -100,7 +100,7 @@ export const vip: Step<VipMemo> = {
  * Returns the agent parameters with which the group will be registered, except that set_nameserver is off: no name server answers at the
  * address yet.
  */
-export function trialSetting(context: SetupContext): AgentEnvironment {
+export function trialAgentEnvironment(context: SetupContext): AgentEnvironment {
   const { node } = context;
   const parameters = parametersFor(groupOptionsOf(context));
   const { name } = xcatVip;
@@ -112,7 +112,7 @@ export function trialSetting(context: SetupContext): AgentEnvironment {
 }
 
 /** Starts xCAT on the copy. All later changes go there, so this node's local data stays unchanged. */
-export const links: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
+export const attachStep: Step<{ readonly database: DatabaseEngine; readonly setting: AgentEnvironment }> = {
   id: 'links',
   name: 'xCAT on the shared directory',
   title: ({ directory }) => `xCAT temporarily runs on ${directory}`,
@@ -125,20 +125,20 @@ export const links: Step<{ readonly database: DatabaseEngine; readonly setting: 
   async run(work) {
     const { context, note, warn } = work;
     const { database, directory, attachments } = context;
-    const setting = trialSetting(context);
+    const setting = trialAgentEnvironment(context);
     await note({ database, setting });
     // A killed run may have left xcatd running.
     await stopServices(database, context.options.restore ? [] : networkServices());
-    await requireNoWriters(writersIn(context), patienceMs.outage, work);
+    await requireNoWriters(writersIn(context), writerWaitMs.outage, work);
     await runAgent(shareddata, 'start', setting);
     await restartTftp();
     for (const attachment of attachments) await mergeIntoShared(attachment, directory, warn);
     // If a migration to another engine was killed, cfgloc in the copy shows which engine has the tables.
-    await startXcatd(engineHere() === 'sqlite' ? 'sqlite' : database);
+    await startXcatd(localDatabaseEngine() === 'sqlite' ? 'sqlite' : database);
   },
 
   async undo({ memo: { database, setting }, progress, warn }) {
-    await awaitWritersOfCopy({ attachments: currentAttachments(), units: [], database }, { progress, warn });
+    await awaitSharedWriters({ attachments: currentAttachments(), units: [], database }, { progress, warn });
     // The servers of boot files would keep the shared directory busy.
     await stopServices(database, ['named', 'dhcpd']);
     await runAgent(shareddata, 'stop', setting);
@@ -161,22 +161,22 @@ export const deactivate: Step = {
     if (mode === 'join') return StepPlan.unneeded('a joining node is not activated');
     if (journal.isDone('deactivate')) return StepPlan.done('deactivated by an earlier run');
     const plan = StepPlan.todo("stop xCAT's services", agentCommand(shareddata, 'stop'), agentCommand(xcatVip, 'stop'));
-    const processes = staysStopped(context) ? await endangeredProcesses(context.directory) : [];
-    return processes.length > 0 ? { ...plan, warnings: [holdersText(processes)] } : plan;
+    const processes = waitsForOtherNodes(context) ? await processesToBeKilled(context.directory) : [];
+    return processes.length > 0 ? { ...plan, warnings: [killedProcessesText(processes)] } : plan;
   },
 
   async run(work) {
     const { context, say } = work;
     const { database, manifest, directory, hold } = context;
-    const setting = trialSetting(context);
-    await awaitWritersOfCopy(context, work);
+    const setting = trialAgentEnvironment(context);
+    await awaitSharedWriters(context, work);
     await stopServices(database);
     if (!manifest) await manifestFile(directory).write(manifestOf(context), Deadline.in(limitMs));
     // The agent releases the directory.
     await hold.pause();
     // The stop of a trial ends no holder of the disk, but this disk may be moved to the next node without another stop.
-    await runAgent(shareddata, 'stop', { ...setting, isTrial: !staysStopped(context) });
-    if (staysStopped(context))
+    await runAgent(shareddata, 'stop', { ...setting, isTrial: !waitsForOtherNodes(context) });
+    if (waitsForOtherNodes(context))
       say(
         'until the group starts, files written to the shared paths stay on this node: xcatha-setup check then names them',
       );
@@ -195,17 +195,17 @@ export const removeLeftovers: RemovalStep = {
 
   async check(context) {
     const left = await findLeftovers(context);
-    const owned = ownedUnitsNow().map((unit) => `${unit} is controlled by the cluster`);
+    const owned = clusterManagedUnits().map((unit) => `${unit} is controlled by the cluster`);
     if (left.length + owned.length === 0) return StepPlan.done('none found');
     const commands = left.length === 0 ? [] : stops.map((definition) => agentCommand(definition, 'stop'));
     // With links, the stop itself moves what is in the way.
     const inTheWay = context.attachments.filter(
       ({ path }) =>
         context.journal.options.attach === 'bind' &&
-        existsSync(asidePath(path)) &&
+        existsSync(originalPath(path)) &&
         lstatSync(path, { throwIfNoEntry: false })?.isDirectory(),
     );
-    const warnings = inTheWay.map(({ path }) => `${asidePath(path)}${notRestoredSuffix}${inUseAdvice}`);
+    const warnings = inTheWay.map(({ path }) => `${originalPath(path)}${notRestoredSuffix}${inUseAdvice}`);
     return { ...StepPlan.todo(...left, ...owned, ...commands), warnings };
   },
 
@@ -214,7 +214,7 @@ export const removeLeftovers: RemovalStep = {
     const needed = (await findLeftovers(context)).length > 0 ? stops : [];
     for (const definition of needed) await runAgent(definition, 'stop', settingOf(context));
     await stopExtraVips(context.node);
-    await releaseUnits(ownedUnitsNow(), Deadline.in(limitMs));
+    await releaseUnits(clusterManagedUnits(), Deadline.in(limitMs));
     const left = await findLeftovers(context);
     const lasting = left.filter((text) => !text.endsWith(notRestoredSuffix));
     if (lasting.length > 0) throw new Error(`not removed: ${lasting.join('; ')}`);
@@ -228,12 +228,12 @@ const inUseAdvice = ', but its original path is in use: move away the one that i
 const stops = [...resourceDefinitions].reverse();
 /** Files to which the management node adds lines, and the agents' records of local files that they have moved aside. */
 const nameFiles = ['/etc/hosts', '/etc/resolv.conf', '/etc/nsswitch.conf'];
-const notes = [hostsRecord, keysRecord];
+const notes = [hostsRecord, originalKeysRecord];
 
 async function findLeftovers({ attachments, ip }: RemovalContext): Promise<string[]> {
-  const addresses = await heldAddresses(Deadline.in(limitMs));
+  const addresses = await nicAddresses(Deadline.in(limitMs));
   const attached = attachments.filter((attachment) => attachmentState(attachment) === 'attached');
-  const aside = attachments.map(({ path }) => asidePath(path)).filter((path) => existsSync(path));
+  const aside = attachments.map(({ path }) => originalPath(path)).filter((path) => existsSync(path));
   const edited = nameFiles.filter((path) => hasBlocks(readLocalFile(path) ?? ''));
   return [
     ...attached.map(({ path, source }) => `${path} is attached to ${source}`),

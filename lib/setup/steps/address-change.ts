@@ -1,11 +1,11 @@
 import { runAgent } from '../../cluster/change/agent-run';
-import { besideParameters, setMainAddress, withGroupKeptOn } from '../../cluster/change/main-address';
+import { extraVipParameters, setMainAddress, withGroupPinnedTo } from '../../cluster/change/main-address';
 import { addressResourceId } from '../../cluster/configuration/followers';
 import { groupId } from '../../cluster/configuration/model';
 import { registeredExtraVips } from '../../cluster/state/followers';
 import { retireCommand } from '../../cluster/state/retired';
-import { clusterSituation } from '../../cluster/state/situation';
-import { provisionFor } from '../../database/provisions';
+import { readClusterStatus } from '../../cluster/state/situation';
+import { provisionerFor } from '../../database/provisions';
 import { extraVipDefinition } from '../../features/extra-vips/resources';
 import { stopExtraVips } from '../../features/extra-vips/steps';
 import {
@@ -22,8 +22,8 @@ import {
 import { writeConfigFiles } from '../../host/files/config-files';
 import { readLocalFile } from '../../host/files/local-file';
 import { hostsFile, withHostRenamed } from '../../host/names/hosts-file';
-import { editNameFile, readNameFile, withoutBlock } from '../../host/names/text-block';
-import { heldAddresses } from '../../host/network/addresses';
+import { editLatin1File, readLatin1File, withoutBlock } from '../../host/names/text-block';
+import { nicAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { filesNamingHosts } from '../../inspection/facts/unshared-paths';
@@ -31,15 +31,15 @@ import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { noLog } from '../../ocf/log';
-import { clusterAtRest, queryCib } from '../../pacemaker/access';
+import { queryCib, waitForIdleCluster } from '../../pacemaker/access';
 import {
-  mentionsPlan,
+  hostMentionLines,
+  readdressDnsAndDhcp,
   readdressPlan,
   readdressProblems,
-  readdressRunning,
   runningConfigurations,
 } from '../../readdressing/service-files';
-import { roleStateIn } from '../../role-state/role-state';
+import { savedStateIn } from '../../role-state/role-state';
 import { readSavedSite, saveSite } from '../../role-state/saved-site';
 import { isActiveHere } from '../../runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
@@ -51,15 +51,15 @@ import { labelOf, moveOwnRecords } from '../../services/dns/own-records';
 import { cacheSiteTable } from '../../services/running';
 import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../services/ssh';
 import { virtualAddressesHere } from '../../vip/state';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import { cfglocFile, parseCfgloc, withHost } from '../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
 import type { NodeRecord } from '../../xcat/records/node-record';
-import { formerReplacements } from '../../xcat/references/addressing';
+import { mainAddressReplacements } from '../../xcat/references/addressing';
 import { putNodeRecord } from '../node-records';
 import { attributes } from './attributes';
-import { accessAt, putCfgloc } from './database';
+import { accountAccess, putCfgloc } from './database';
 import { policy } from './policy';
 import { register } from './register';
 
@@ -90,13 +90,13 @@ const newAddress: Step<Change> = {
   async check(context) {
     const { node, activeOn, journal, database } = context;
     const { from, to } = changeOf(context);
-    if (!isActiveHere(context) || !attachedSet()) {
+    if (!isActiveHere(context) || !usedDataSet()) {
       const advice = journal.unfinished
         ? `wait until it runs on ${node}, or move it there`
         : `run this on ${activeOn ?? 'the active node'}`;
       return StepPlan.impossible(`the address can only be changed where the management node runs: ${advice}`);
     }
-    if ((await clusterSituation()).resources.some(({ managed }) => !managed))
+    if ((await readClusterStatus()).resources.some(({ managed }) => !managed))
       return StepPlan.impossible(
         `Pacemaker has to restart ${groupId}, and does not manage it now: end the maintenance`,
       );
@@ -104,7 +104,7 @@ const newAddress: Step<Change> = {
     const obstacle = journal.unfinished ? undefined : await obstacleTo(context);
     if (obstacle) return StepPlan.impossible(obstacle);
     const site = await readSite(Deadline.in(limitMs));
-    const exchange = formerReplacements(from, to, site.domain);
+    const exchange = mainAddressReplacements(from, to, site.domain);
     const running = runningConfigurations(site);
     const problems = await readdressProblems(running, exchange);
     if (problems.length > 0) return StepPlan.impossible(...problems);
@@ -113,7 +113,7 @@ const newAddress: Step<Change> = {
       ...(from.ip === to.ip || database === 'sqlite'
         ? []
         : [`make ${database} listen on ${to.ip}, and grant xCAT access from there`]),
-      ...running.flatMap((one) => [...readdressPlan(one, exchange), ...mentionsPlan(one, exchange)]),
+      ...running.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionLines(one, exchange)]),
       'update the running DNS and DHCP servers',
     );
     return { ...plan, warnings: await leftoverWarnings(context, site) };
@@ -128,17 +128,17 @@ const newAddress: Step<Change> = {
       const id = addressResourceId(to.ip);
       await runAgent(extraVipDefinition(id), 'start', {
         node,
-        parameters: { [id]: besideParameters({ ip: to.ip, prefix }) },
+        parameters: { [id]: extraVipParameters({ ip: to.ip, prefix }) },
       });
       await registerAddresses(change, true);
-      await provisionFor(database)?.addAddress(accessAt(to.ip), Deadline.in(limitMs));
+      await provisionerFor(database)?.addAddress(accountAccess(to.ip), Deadline.in(limitMs));
     }
     await readdressServices(change, warn);
   },
 
   async undo({ memo: change, warn }) {
     const { to, node } = change;
-    if (!attachedSet() || Journal.read()?.entry('attributes'))
+    if (!usedDataSet() || Journal.read()?.entry('attributes'))
       throw new Error(
         `${to.ip} stays until the rest is rolled back, for which the management node must run on ${node}`,
       );
@@ -154,7 +154,7 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
   const { address, newShares } = context;
   const { from, to, prefix } = changeOf(context);
   const deadline = Deadline.in(limitMs);
-  const held = await heldAddresses(deadline);
+  const held = await nicAddresses(deadline);
   const now = held.find(({ ip }) => ip === from.ip);
   if (now?.nic !== address.nic || now.prefix !== prefix || !sameNetwork(from.ip, to.ip, prefix))
     return `${to.ip}/${prefix} on ${address.nic} is not in the network of ${from.ip}, whose nodes would lose their server: add it with --extra-vip instead`;
@@ -187,7 +187,7 @@ async function obstacleTo(context: SetupContext): Promise<Message | undefined> {
 async function leftoverWarnings(context: SetupContext, site: SiteTable): Promise<Message[]> {
   const { from, to, directory } = changeOf(context);
   const deadline = Deadline.in(limitMs);
-  const exchange = formerReplacements(from, to, site.domain);
+  const exchange = mainAddressReplacements(from, to, site.domain);
   const old = listText([
     ...(from.ip === to.ip ? [] : [from.ip]),
     ...(from.hostname === to.hostname ? [] : [from.hostname]),
@@ -219,7 +219,7 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
   async check(context) {
     const { from, to, database, node } = changeOf(context);
     const others = context.records.flatMap((record) => (record.node === node ? [] : record.node));
-    const consoleFiles = readdressedConserver(formerReplacements(from, to, undefined)).keys();
+    const consoleFiles = readdressedConserver(mainAddressReplacements(from, to, undefined)).keys();
     const places = ['DNS', ...consoleFiles, 'the ssh socket', "the nodes' records"].map((place) => `in ${place}`);
     const plan = StepPlan.todo(
       ...(database === 'sqlite' ? [] : [`${cfglocFile}: host=${to.ip}`]),
@@ -240,43 +240,43 @@ const restart: Step<Change & { readonly records: readonly NodeRecord[] }> = {
     for (const record of records)
       await putNodeRecord(directory, record.node, { ...record, ...to, ...(record.node !== node && { former: from }) });
     await pointToDatabase(change);
-    await withGroupKeptOn(node, () => registerAddresses(reversed(change), false));
+    await withGroupPinnedTo(node, () => registerAddresses(reversed(change), false));
     await dropOldAddress(change, warn);
   },
 
   /** Needs no running management node, since the new address may be what keeps it from starting. */
   async undo({ memo: { records, ...change } }) {
     const { from, to, node, directory, database } = change;
-    if (attachedSet() && from.ip !== to.ip) {
+    if (usedDataSet() && from.ip !== to.ip) {
       // The database may be down; then its old address has not been dropped either.
-      await provisionFor(database)
-        ?.addAddress(accessAt(from.ip), Deadline.in(limitMs))
+      await provisionerFor(database)
+        ?.addAddress(accountAccess(from.ip), Deadline.in(limitMs))
         .catch(() => {});
     }
     for (const record of records) await putNodeRecord(directory, record.node, record);
     await pointToDatabase(reversed(change));
-    await withGroupKeptOn(node, () => registerAddresses(change, true));
+    await withGroupPinnedTo(node, () => registerAddresses(change, true));
   },
 };
 
 /** Gives the group the address `from`, with `to` beside it if that is kept, and waits until the management node runs here. */
 async function registerAddresses({ from, to, prefix, node }: Change, isKept: boolean): Promise<void> {
   await setMainAddress(from, { ip: to.ip, prefix }, isKept);
-  await clusterAtRest(restartMs);
-  if ((await clusterSituation()).activeNode !== node)
+  await waitForIdleCluster(restartMs);
+  if ((await readClusterStatus()).activeNode !== node)
     throw new Error(`the management node does not run on ${node}: see xcatha-setup status`);
 }
 
 async function readdressServices({ from, to, directory }: Change, warn: StepIo['warn']): Promise<void> {
-  const site = await readSavedSite(roleStateIn(directory, Deadline.in(limitMs)));
-  await readdressRunning(site, formerReplacements(from, to, site.domain), warn);
+  const site = await readSavedSite(savedStateIn(directory, Deadline.in(limitMs)));
+  await readdressDnsAndDhcp(site, mainAddressReplacements(from, to, site.domain), warn);
 }
 
 /** Tells the monitors, and the next start, of the new site.master: they test DNS and the web server at that address. */
 async function adoptSiteTable({ node, directory }: Change): Promise<void> {
   const deadline = Deadline.in(limitMs);
   const { site } = await cacheSiteTable(await readSite(deadline), { node, deadline, log: noLog });
-  await saveSite(site, roleStateIn(directory, deadline));
+  await saveSite(site, savedStateIn(directory, deadline));
 }
 
 /** xcatd reads cfgloc when it starts. */
@@ -290,26 +290,26 @@ async function pointToDatabase({ from, to, directory }: Change): Promise<void> {
 async function dropOldAddress(change: Change, warn: StepIo['warn']): Promise<void> {
   const { from, to, directory, database } = change;
   const deadline = Deadline.in(limitMs);
-  const roleState = roleStateIn(directory, deadline);
+  const savedState = savedStateIn(directory, deadline);
   const updateDns = async () => {
     await readdressServices(change, warn);
-    const site = await readSavedSite(roleState);
+    const site = await readSavedSite(savedState);
     if (!runningConfigurations(site).some(({ service }) => service.name === 'named')) return;
     for (const failure of await moveOwnRecords(site, from, to, deadline)) warn(`DNS was not updated: ${failure}`);
   };
   const updateSsh = async () => {
-    const keys = Object.keys(installedSshFiles()).length > 0 ? await savedHostKeys(roleState) : undefined;
+    const keys = Object.keys(installedSshFiles()).length > 0 ? await savedHostKeys(savedState) : undefined;
     if (!keys) return;
     const addresses = virtualAddressesHere().map(({ ip }) => ip);
     await installSsh(sshFiles(keys, addresses), deadline);
   };
   // The other node gets the file when it becomes active.
   const updateConserver = async () => {
-    const files = readdressedConserver(formerReplacements(from, to, (await readSavedSite(roleState)).domain));
+    const files = readdressedConserver(mainAddressReplacements(from, to, (await readSavedSite(savedState)).domain));
     await writeConfigFiles(files);
     if (files.size > 0) reloadConserverIfChanged();
   };
-  const updateDatabase = async () => from.ip !== to.ip && provisionFor(database)?.dropAddress(from.ip, deadline);
+  const updateDatabase = async () => from.ip !== to.ip && provisionerFor(database)?.dropAddress(from.ip, deadline);
   const updates = { DNS: updateDns, conserver: updateConserver, ssh: updateSsh, [database]: updateDatabase };
   for (const [what, update] of Object.entries(updates))
     await update().catch((error: unknown) => warn(`${what} may still have ${from.ip}: ${messageOf(error)}`));
@@ -339,7 +339,7 @@ export const hostsEntry: Step<Record<string, string>> = {
 
 function renamedLines({ former, ip, hostname }: SetupContext): Record<string, string> {
   if (!former) return {};
-  const lines = (withoutBlock(readNameFile(hostsFile), 'xcat-vip') ?? '')
+  const lines = (withoutBlock(readLatin1File(hostsFile), 'xcat-vip') ?? '')
     .split('\n')
     .map((line) => [line, withHostRenamed(line, former, { ip, hostname })] as const);
   return Object.fromEntries(lines.filter(([before, after]) => before !== after));
@@ -347,7 +347,7 @@ function renamedLines({ former, ip, hostname }: SetupContext): Record<string, st
 
 function replaceHostsLines(pairs: readonly [string, string][]): Promise<void> {
   const replacements = new Map(pairs);
-  return editNameFile(hostsFile, (text) =>
+  return editLatin1File(hostsFile, (text) =>
     text
       ?.split('\n')
       .map((line) => replacements.get(line) ?? line)
@@ -359,7 +359,7 @@ function replaceHostsLines(pairs: readonly [string, string][]): Promise<void> {
 const tables: typeof attributes = {
   ...attributes,
   async undo(work) {
-    if (!attachedSet()) throw new Error('the management node does not run on this node');
+    if (!usedDataSet()) throw new Error('the management node does not run on this node');
     await attributes.undo?.(work);
   },
 };

@@ -2,23 +2,23 @@ import { databaseFor } from '../../database/engines';
 import { type Message, sampleText, warning } from '../../findings/finding';
 import { remedy, savingFirst } from '../../findings/remedy';
 import { isBelow } from '../../host/files/paths';
-import { heldAddresses } from '../../host/network/addresses';
+import { nicAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/owned-units';
-import { addressingHere, pairHere } from '../../inspection/facts/host-addresses';
-import { readOwnTable } from '../../inspection/facts/own-xcat';
+import { readAddressing, readPairNetwork } from '../../inspection/facts/host-addresses';
+import { readLocalTable } from '../../inspection/facts/own-xcat';
 import { startXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import {
-  type AttributesMemo,
   affectsConserver,
-  correct,
-  correctRunning,
+  type CorrectionsUndo,
+  correctAll,
+  correctionPlan,
+  correctLivePair,
   nodeCommands,
-  planOf,
   type References,
-  runningNodeLines,
   undoCorrections,
+  updateNodesAdvice,
 } from '../../readdressing/tables';
 import { isActiveHere, needsActivation } from '../../runner/membership';
 import {
@@ -30,14 +30,14 @@ import {
   StepPlan,
 } from '../../runner/step';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
-import { forwardsPackets, readPlacement } from '../../services/dhcp/placement';
-import { ignoreInCopies } from '../../transfer/switch/listing';
-import { attachedSet } from '../../xcat/attached';
+import { forwardsPackets, readNodeNics } from '../../services/dhcp/placement';
+import { excludeFromRollback } from '../../transfer/switch/listing';
+import { usedDataSet } from '../../xcat/attached';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { readTable, siteOf } from '../../xcat/client';
-import { type Addressing, formerReplacements, singleHostAddressing } from '../../xcat/references/addressing';
+import { type Addressing, mainAddressReplacements, singleHostAddressing } from '../../xcat/references/addressing';
 import { bootFilePaths, findBootFiles } from '../../xcat/references/boot-files';
-import { corrections, readServerTables, type TableReader, uncorrectable } from '../../xcat/references/corrections';
+import { corrections, manualFixLines, readServerTables, type TableReader } from '../../xcat/references/corrections';
 import { missingNetworks } from '../../xcat/references/extra-networks';
 import { renamedInterfaceHosts, type TableRows, withChanges } from '../../xcat/references/rows';
 import { serviceNodeRange } from '../../xcat/references/service-nodes';
@@ -51,7 +51,7 @@ const lookMs = 600_000;
 const unitMs = 15_000;
 
 /** Makes xCAT's tables and boot files name virtual addresses: on the first node's copy, and later on the active node. */
-export const attributes: Step<AttributesMemo> = {
+export const attributes: Step<CorrectionsUndo> = {
   id: 'attributes',
   name: "xCAT's tables and boot files",
   title: ({ address }) => `xCAT's tables and boot files name ${address.ip}, not a single host`,
@@ -62,26 +62,26 @@ export const attributes: Step<AttributesMemo> = {
     const { context, warn } = work;
     const find = async () => {
       const references = await hostReferences(context);
-      ignoreInCopies(context.attachments, references.files);
+      excludeFromRollback(context.attachments, references.files);
       return references;
     };
-    const found = context.mode === 'join' ? await correctRunning(find, work) : await correct(find, work);
+    const found = context.mode === 'join' ? await correctLivePair(find, work) : await correctAll(find, work);
     // The plan has these already, unless it could not read the tables.
     for (const warning of warningsOf(found, context)) warn(warning);
   },
 
   async undo(work) {
     // With the data detached, the undo would change this node's local data.
-    if (!attachedSet()) return work.warn('the corrected tables and boot files stay: this node is not active any more');
+    if (!usedDataSet()) return work.warn('the corrected tables and boot files stay: this node is not active any more');
     await undoCorrections(work);
   },
 };
 
 /** The step's check. `read` returns a table as the step will find it. */
-export async function planAttributes(context: SetupContext, read: TableReader = readOwnTable): Promise<StepPlan> {
+export async function planAttributes(context: SetupContext, read: TableReader = readLocalTable): Promise<StepPlan> {
   const { mode, address } = context;
   const { ip } = address;
-  if (mode === 'join' && !(isActiveHere(context) && attachedSet()))
+  if (mode === 'join' && !(isActiveHere(context) && usedDataSet()))
     return StepPlan.unneeded('they are in the shared data');
   if (context.journal.isDone('attributes') || (mode === 'create' && !needsActivation(context)))
     return StepPlan.done('set by an earlier run');
@@ -94,14 +94,14 @@ export async function planAttributes(context: SetupContext, read: TableReader = 
     return { ...StepPlan.todo(blind), warnings: [`${why}; for a complete plan, start xCAT first`] };
   }
   const changes = [...changesIn(context), ...found.changes];
-  const plan = [...planOf(found), ...(mode === 'join' && affectsConserver(changes) ? ['makeconservercf'] : [])];
+  const plan = [...correctionPlan(found), ...(mode === 'join' && affectsConserver(changes) ? ['makeconservercf'] : [])];
   const state = plan.length > 0 ? StepPlan.todo(...plan) : StepPlan.done(`all are set to ${ip}`);
   return { ...state, warnings: warningsOf(found, context) };
 }
 
 function warningsOf(found: References, { mode }: SetupContext): Message[] {
   const { addressing, tables, changes, oneHost = [] } = found;
-  const left = uncorrectable(tables, addressing);
+  const left = manualFixLines(tables, addressing);
   const changesRunning = (name: string) => mode === 'join' && changes.some(({ attribute }) => attribute === name);
   return [
     changes.some(({ attribute, object, found }) => attribute === 'xcatmaster' && !found && object !== 'all') &&
@@ -132,7 +132,7 @@ const runningNodesWarning = warning(
 
 /** Returns the changes that this run has recorded, including those from before an interruption. */
 function changesIn({ journal }: SetupContext): AttributeChange[] {
-  const memo = journal.memo<AttributesMemo>('attributes');
+  const memo = journal.memo<CorrectionsUndo>('attributes');
   return memo?.attempts?.flatMap(({ changes }) => changes) ?? [];
 }
 
@@ -144,12 +144,12 @@ async function hostReferences(context: SetupContext, read?: TableReader): Promis
   // The plan is made before the step extra-vips adds these rows.
   const tables: TableRows = { ...others, networks: [...networks, ...missingNetworks(networks, extraVips)] };
   const virtual = plannedAddresses(context);
-  const ofHosts = await addressingHere({ virtual, nodes, records, clusterAddresses }, tables, deadline);
+  const ofHosts = await readAddressing({ virtual, nodes, records, clusterAddresses }, tables, deadline);
   const { former } = context.options;
-  const replaced = former ? formerReplacements(former, virtual[0], siteOf(tables.site ?? []).domain) : new Map();
+  const replaced = former ? mainAddressReplacements(former, virtual[0], siteOf(tables.site ?? []).domain) : new Map();
   const addressing = { ...ofHosts, exchange: new Map([...ofHosts.exchange, ...replaced]) };
   const renamed = renamedInterfaceHosts(tables, replaced);
-  const placement = await readPlacement(context, virtual, deadline, context.mode === 'create' ? nodes : []);
+  const placement = await readNodeNics(context, virtual, deadline, context.mode === 'create' ? nodes : []);
   const ofDhcp = [
     ...renamed,
     ...wrongInterfaces(withChanges(tables, renamed), placement, addressing.resolved),
@@ -187,7 +187,7 @@ export const readdressXcat: RemovalStep = {
 
   async check(context) {
     if (!context.takesData) return checkOldTables(context);
-    const addressing = await ownAddressing(context, {});
+    const addressing = await localHostAddressing(context, {});
     if (addressing === undefined) return StepPlan.impossible(noOwnAddress(context));
     const { database } = context;
     const reached = [
@@ -195,8 +195,8 @@ export const readdressXcat: RemovalStep = {
       `${cfglocFile}: host=localhost`,
     ];
     // Once the group has stopped, only the run can read the tables.
-    const found = attachedSet() && (await virtualReferences(context).catch(() => undefined));
-    const ofNodes = found ? runningNodeLines(found) : ['print the commands that update running nodes'];
+    const found = usedDataSet() && (await virtualReferences(context).catch(() => undefined));
+    const ofNodes = found ? updateNodesAdvice(found) : ['print the commands that update running nodes'];
     const plan = StepPlan.todo(
       ...(database === 'sqlite' ? [] : reached),
       'start xcatd',
@@ -212,7 +212,7 @@ export const readdressXcat: RemovalStep = {
     const { database } = context;
     await useLocalhost(context);
     await startXcatd(database);
-    await correct(() => virtualReferences(context), work);
+    await correctAll(() => virtualReferences(context), work);
     // The database was started with the cluster's unit settings; systemd controls it from now on.
     await releaseUnits(databaseFor(database).runningUnits(), Deadline.in(unitMs));
   },
@@ -221,15 +221,15 @@ export const readdressXcat: RemovalStep = {
 /** @throws Failure `xcat-table`; Error. */
 async function virtualReferences(context: RemovalContext): Promise<References> {
   const tables = await readServerTables(Deadline.in(lookMs));
-  const addressing = await ownAddressing(context, tables);
+  const addressing = await localHostAddressing(context, tables);
   if (addressing === undefined) throw new Error(noOwnAddress(context));
-  const host = { node: context.node, addresses: await heldAddresses(Deadline.in(unitMs)) };
+  const host = { node: context.node, addresses: await nicAddresses(Deadline.in(unitMs)) };
   const ofDhcp = withoutVirtualAddresses(tables, context.virtual, host, forwardsPackets(), addressing.resolved);
   return referencesIn(tables, addressing, ofDhcp, context);
 }
 
-export async function ownAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
-  return singleHostAddressing(await pairHere(context.virtual, tables, Deadline.in(lookMs)));
+export async function localHostAddressing(context: RemovalContext, tables: TableRows): Promise<Addressing | undefined> {
+  return singleHostAddressing(await readPairNetwork(context.virtual, tables, Deadline.in(lookMs)));
 }
 
 function abandonedWarning(context: RemovalContext): Message {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { registeredUnits } from '../../cluster/state/followers';
 import { listText } from '../../findings/finding';
 import { reopenLogs } from '../../host/programs/loggers';
-import { type Attachment, attachmentState } from '../../host/storage/attachment';
+import { attachmentState, type SharedPath } from '../../host/storage/attachment';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { readCopyProgress, savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
@@ -10,24 +10,32 @@ import { queryCib } from '../../pacemaker/access';
 import { type RemovalContext, type RemovalStep, type StepIo, StepPlan } from '../../runner/step';
 import { readOwner } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
-import { finishCopy, flushStorage, isFile, leftOutText, operands, preCopy, removeRecord } from '../../transfer/copy';
 import {
-  formerPath,
+  finishCopy,
+  flushStorage,
+  isFile,
+  preCopy,
+  removeRecord,
+  rsyncPaths,
+  skippedMountText,
+} from '../../transfer/copy';
+import {
+  backupPath,
   isUpdatedInPlace,
   replacedFilesDirectory,
+  skippedMountWarnings,
   stagedCopies,
   stagedCopy,
   stagingPath,
   swapIntoPlace,
-  untouchedMountWarnings,
   updateInPlace,
 } from '../../transfer/local-copy';
-import { localSpaceProblem, outageText, sizeText, totalSize } from '../../transfer/space';
-import { listLocal } from '../../transfer/switch/covered';
-import { patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';
-import { attachedSet } from '../../xcat/attached';
-import { forgetListings, isListed, uncollectedFiles } from '../../xcat/records/listings';
-import { isMerged, switchedPlaces, writersIn } from './late-files';
+import { localSpaceProblem, outageEstimateText, sizeText, totalSize } from '../../transfer/space';
+import { recordLocalListing } from '../../transfer/switch/covered';
+import { requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
+import { usedDataSet } from '../../xcat/attached';
+import { forgetListings, hasListing, unmergedFilesText } from '../../xcat/records/listings';
+import { isMerged, pathsToCheckForWriters, writersIn } from './late-files';
 
 const smallMs = 15_000;
 /** How long a removal stops the services, apart from the last pass of the copy. */
@@ -39,9 +47,9 @@ export const preCopyBack: RemovalStep = {
   title: ({ node }) => `most of the data is copied to the disk of ${node} while xCAT runs`,
 
   async check(context) {
-    if (!context.takesData || !attachedSet()) return StepPlan.unneeded('the management node does not run here');
+    if (!context.takesData || !usedDataSet()) return StepPlan.unneeded('the management node does not run here');
     const switched = await switchedBy(context);
-    const problems = await writerProblems(switchedPlaces(switched), switched);
+    const problems = await writerProblems(pathsToCheckForWriters(switched), switched);
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const size = await totalSize(stagedCopies(context.attachments).map(({ from }) => from));
     const inPlace = context.attachments.filter((one) => isUpdatedInPlace(one)).map(({ path }) => path);
@@ -51,7 +59,7 @@ export const preCopyBack: RemovalStep = {
         : '';
     return StepPlan.todo(
       `copy ${sizeText(size)} to ${stagingPath('PATH')}, while all services run`,
-      `then all services are down for ${outageText(outageSeconds, size)}${later}`,
+      `then all services are down for ${outageEstimateText(outageSeconds, size)}${later}`,
     );
   },
 
@@ -67,16 +75,16 @@ export const preCopyBack: RemovalStep = {
     // An earlier listing would have everything merged that this node has written since, as while it was passive.
     dropListings(attached, work);
     for (const one of switched.attachments)
-      if (isMerged(one.path, context) && !isListed(one.path)) await listLocal(one);
-    await requireNoWriters(writersIn(switched), patienceMs.afterCopy, work);
+      if (isMerged(one.path, context) && !hasListing(one.path)) await recordLocalListing(one);
+    await requireNoWriters(writersIn(switched), writerWaitMs.afterCopy, work);
     if ((await readOwner(directory, Deadline.in(smallMs)))?.claim !== claim)
       throw new Error('the management node has moved or restarted during the copy');
   },
 };
 
-function dropListings(attachments: readonly Attachment[], { warn }: StepIo): void {
+function dropListings(attachments: readonly SharedPath[], { warn }: StepIo): void {
   for (const { path } of attachments) {
-    const files = uncollectedFiles(path);
+    const files = unmergedFilesText(path);
     if (files !== undefined) warn(`never copied to the shared data, and kept only with the old local files: ${files}`);
     forgetListings([path]);
   }
@@ -117,13 +125,13 @@ export const copyBack: RemovalStep = {
       ...left.map(({ path, source }) => {
         const now = isUpdatedInPlace({ path, source })
           ? `replaced files are saved in ${join(path, replacedFilesDirectory(path, set))}`
-          : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${formerPath(path)}`;
-        return `rsync ${operands(source, path)} (${now})`;
+          : `the current ${isFile(source) ? 'file' : 'directory'} is renamed to ${backupPath(path)}`;
+        return `rsync ${rsyncPaths(source, path)} (${now})`;
       }),
-      ...left.flatMap(({ source }) => pseudoMountsBelow(source).map(leftOutText)),
+      ...left.flatMap(({ source }) => pseudoMountsBelow(source).map(skippedMountText)),
       `${directory} keeps its copy`,
     );
-    return { ...plan, warnings: left.flatMap((one) => untouchedMountWarnings(one)) };
+    return { ...plan, warnings: left.flatMap((one) => skippedMountWarnings(one)) };
   },
 
   async run(work) {
@@ -135,7 +143,7 @@ export const copyBack: RemovalStep = {
     let copied = await writeCopyProgress({ ...known, claim });
     const attached = attachments.find((attachment) => attachmentState(attachment) === 'attached');
     if (attached) throw new Error(`${attached.path} is still attached to ${attached.source}`);
-    const uncollected = attachments.filter(({ path }) => uncollectedFiles(path) !== undefined);
+    const uncollected = attachments.filter(({ path }) => unmergedFilesText(path) !== undefined);
     // With a stopped group there was no pre-copy to drop what the set-up has left.
     dropListings(uncollected, work);
     // No node will take this data over again, so the reserved space is not needed.
@@ -158,6 +166,6 @@ export const copyBack: RemovalStep = {
       const { placing: _placed, ...rest } = copied;
       copied = await writeCopyProgress({ ...rest, paths: [...copied.paths, path] });
     }
-    await reopenLogs([...copied.paths, ...copied.paths.map(formerPath)], Deadline.in(smallMs));
+    await reopenLogs([...copied.paths, ...copied.paths.map(backupPath)], Deadline.in(smallMs));
   },
 };

@@ -10,64 +10,64 @@ import { run, runOk } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import {
   type AttachMode,
-  type Attachment,
-  asidePath,
   attachmentState,
-  notAttached,
+  detachedPaths,
+  originalPath,
+  type SharedPath,
 } from '../../host/storage/attachment';
-import { visibleTree } from '../../host/storage/local-tree';
+import { fileTreeAt } from '../../host/storage/local-tree';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
-import { attachObstacle } from '../../inspection/facts/local-path';
-import { ownersCommand, parseOwners } from '../../inspection/facts/node-differences';
-import { inventoryText, ownSite } from '../../inspection/facts/own-xcat';
+import { whyPathCannotBeShared } from '../../inspection/facts/local-path';
+import { findOwnersCommand, parseOwners } from '../../inspection/facts/node-differences';
+import { inventoryText, localSite } from '../../inspection/facts/own-xcat';
 import {
   networkServices,
   runningServices,
+  servicesWritingTo,
   startTftp,
   stopServices,
   stopTftp,
-  writingServices,
 } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
-import { roleStateDirectory } from '../../role-state/role-state';
-import { staysStopped } from '../../runner/membership';
+import { savedStateDirectory } from '../../role-state/role-state';
+import { waitsForOtherNodes } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { unitsOf } from '../../services/catalogue';
 import { sharedServiceDirectories } from '../../services/data/directories';
 import { siteConfigurations } from '../../services/data/site-configuration';
 import { runsTftp } from '../../services/xcatd/service';
-import { claimant, readOwner, releaseOwnership } from '../../shared-data/owner';
+import { ownerIdOf, readOwner, releaseOwnership } from '../../shared-data/owner';
 import { reserveDirectory } from '../../shared-data/reserve';
-import { walkMs } from '../../transfer/changed-files';
+import { walkTimeoutMs } from '../../transfer/changed-files';
 import {
   existsOnStorage,
   finishCopy,
   flushStorage,
-  incomingCopy,
   incomingDirectory,
   killOrphanCopies,
   makeParents,
   mountsPlan,
   moveTree,
-  operands,
-  preCopyIn,
+  preCopyToStaging,
   removeEmptyParents,
-  removeIncoming,
   removeRecord,
+  removeStagingDirectory,
   rsyncFlagsFor,
+  rsyncPaths,
+  stagedCopy,
 } from '../../transfer/copy';
-import { localSize, outageText, sizeText, spaceProblem } from '../../transfer/space';
-import { listLocal } from '../../transfer/switch/covered';
-import { ignoreInCopies, recordListing } from '../../transfer/switch/listing';
-import { patienceMs, requireNoWriters, writerProblems } from '../../transfer/switch/writers';
+import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
+import { recordLocalListing } from '../../transfer/switch/covered';
+import { excludeFromRollback, recordListing } from '../../transfer/switch/listing';
+import { requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
 import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
-import { copiedBackFile, type Manifest, manifestFile } from '../../xcat/records/manifest';
-import { type Origin, originFile } from '../../xcat/records/origin';
+import { type Manifest, manifestFile, removedManifestFile } from '../../xcat/records/manifest';
+import { type DataSetOrigin, dataSetOriginFile } from '../../xcat/records/origin';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { mergeBack, mergedPaths, switchedPlaces, writersIn } from './late-files';
+import { mergedPaths, mergeToLocal, pathsToCheckForWriters, writersIn } from './late-files';
 
 const smallMs = 15_000;
 /** How long the set-up stops xcatd, apart from the last pass of the copy, and the network services. */
@@ -82,7 +82,7 @@ interface PreCopyMemo {
   readonly testedUnit?: string;
 }
 
-export interface DataMemo extends PreCopyMemo {
+export interface DataUndo extends PreCopyMemo {
   /** Units that ran before the set-up. */
   readonly running: readonly string[];
   /** Paths whose copy has been, or is being, moved into place. */
@@ -105,12 +105,12 @@ export const preCopyData: Step<PreCopyMemo> = {
     const size = await localSize(attachments);
     const shortage = await spaceProblem(context, size);
     if (shortage) return StepPlan.impossible(shortage);
-    const ofXcatd = outageText(outageSeconds.xcatd, size, options.checksum);
+    const ofXcatd = outageEstimateText(outageSeconds.xcatd, size, options.checksum);
     return StepPlan.todo(
       `copy ${sizeText(size)} to ${incomingDirectory(directory, node)}, while all services run`,
-      staysStopped(context)
+      waitsForOtherNodes(context)
         ? 'then all services are down until the last node is set up; --serve-at-once avoids that'
-        : `then xcatd is down for ${ofXcatd} in all, and DNS, DHCP, TFTP and HTTP for ${outageText(outageSeconds.network)}`,
+        : `then xcatd is down for ${ofXcatd} in all, and DNS, DHCP, TFTP and HTTP for ${outageEstimateText(outageSeconds.network)}`,
     );
   },
 
@@ -122,21 +122,21 @@ export const preCopyData: Step<PreCopyMemo> = {
       if (!(error instanceof Failure && error.id === 'unit-start')) throw error;
     });
     await work.context.hold.take();
-    await preCopyIn(work.context.attachments, work);
-    await requireNoWriters(writersIn(work.context), patienceMs.afterCopy, work);
+    await preCopyToStaging(work.context.attachments, work);
+    await requireNoWriters(writersIn(work.context), writerWaitMs.afterCopy, work);
   },
 
   async undo({ memo, warn }) {
     const { directory, node } = memo;
     await killOrphanCopies(incomingDirectory(directory, node));
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
-    await releaseOwnership(directory, claimant(node), Deadline.in(smallMs));
+    await releaseOwnership(directory, ownerIdOf(node), Deadline.in(smallMs));
     await warnOfKeptCopy(memo, warn);
   },
 };
 
 /** Stops xCAT, and completes the copy of its data in the shared directory, either wholly or not at all. */
-export const data: Step<DataMemo> = {
+export const data: Step<DataUndo> = {
   id: 'data',
   name: 'the data on the shared directory',
   title: ({ directory }) => `xCAT's data is on ${directory}`,
@@ -147,14 +147,14 @@ export const data: Step<DataMemo> = {
     if (manifest) {
       // Detect these now, rather than when the management node has to start here.
       const obstacles = attachments.flatMap(
-        (attachment) => attachObstacle(attachment, context.registeredAttach ?? context.attach) ?? [],
+        (attachment) => whyPathCannotBeShared(attachment, context.registeredAttach ?? context.attach) ?? [],
       );
       if (obstacles.length > 0) return StepPlan.impossible(...obstacles);
       return StepPlan.done(`data set ${manifest.set}${joined && `, joined by ${joined}`}`);
     }
     if (journal.isDone('data')) return checkCopy(context);
     // The step "shares" has other advice for its paths.
-    const places = switchedPlaces(context).filter((path) => !context.shares.includes(path));
+    const places = pathsToCheckForWriters(context).filter((path) => !context.shares.includes(path));
     const found = [
       unusableProblem(context),
       ...attachments.map((attachment) => attachProblem(attachment, context.attach)),
@@ -166,7 +166,7 @@ export const data: Step<DataMemo> = {
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const flags = [...rsyncFlagsFor(directory), '--delete'].map((flag) => (flag.includes(' ') ? `'${flag}'` : flag));
     const running = runningServices(context.database);
-    const writing = writingServices(pathsOf(context), await ownSite()).flatMap(unitsOf);
+    const writing = servicesWritingTo(pathsOf(context), await localSite()).flatMap(unitsOf);
     return StepPlan.todo(
       ...wrap(`use the xCAT data of ${node}: ${inventoryText(context.inventory)}`, '', stepTextWidth),
       'stop xcatd, its database and the consoles for the last pass',
@@ -176,7 +176,7 @@ export const data: Step<DataMemo> = {
       ...(await runningSiteUnits(context)).toReversed().map((unit) => `systemctl stop ${unit}`),
       ...attachments.map(
         ({ path, source }) =>
-          `rsync ${flags.join(' ')} ${operands(path, source)} (via ${incomingDirectory(directory, node)})`,
+          `rsync ${flags.join(' ')} ${rsyncPaths(path, source)} (via ${incomingDirectory(directory, node)})`,
       ),
       ...attachments.flatMap(({ path }) => mountsPlan(path)),
       `write ${directory}/.xcatha/manifest.json`,
@@ -188,7 +188,7 @@ export const data: Step<DataMemo> = {
     const { directory, node, attachments, hold, journal } = context;
     const incoming = incomingDirectory(directory, node);
     const running = [...runningServices(context.database), ...(await runningSiteUnits(context))];
-    const memo: DataMemo = work.memo ?? {
+    const memo: DataUndo = work.memo ?? {
       ...placeOf(context),
       running,
       moved: [],
@@ -198,16 +198,16 @@ export const data: Step<DataMemo> = {
     await testStoppedServer(work, memo);
     await hold.take();
     const origin = await originOf(work);
-    const site = await ownSite();
+    const site = await localSite();
     const merged = await mergedPaths(context);
-    if (memo.moved.length === 0) await preCopyIn(attachments, work);
-    await requireNoWriters(writersIn(context), patienceMs.serving, work);
+    if (memo.moved.length === 0) await preCopyToStaging(attachments, work);
+    await requireNoWriters(writersIn(context), writerWaitMs.serving, work);
     await hold.require();
     await stopWriters(site, work);
     await finishAll(work, memo, merged).finally(() => resumeLoggers(Deadline.in(smallMs)));
     const configurationFiles = siteConfigurations(site).flatMap(({ files }) => [...files.keys()].map(resolveLinks));
     // The step "service-data" rewrites these.
-    ignoreInCopies(attachments, configurationFiles);
+    excludeFromRollback(attachments, configurationFiles);
     const moved: string[] = [...memo.moved];
     for (const { path, source } of attachments) {
       await hold.require();
@@ -217,12 +217,12 @@ export const data: Step<DataMemo> = {
       await makeParents(path, directory);
       await moveTree(join(incoming, path), source);
     }
-    await removeIncoming(pathsOf(context), incoming);
-    await originFile(directory).write(origin, Deadline.in(smallMs));
+    await removeStagingDirectory(pathsOf(context), incoming);
+    await dataSetOriginFile(directory).write(origin, Deadline.in(smallMs));
     await flushStorage(directory);
     await hold.require();
-    // Remove the role state of a former data set that was copied back from this directory.
-    await removeRecord(roleStateDirectory(directory));
+    // Remove the saved state of a former data set that was copied back from this directory.
+    await removeRecord(savedStateDirectory(directory));
     await manifestFile(directory).write({ ...manifestOf(context), unfinishedOn: node }, Deadline.in(smallMs));
   },
 
@@ -240,11 +240,11 @@ export const data: Step<DataMemo> = {
     await stopTftp();
     if (memo.testedUnit !== undefined) await stopTestedServer(memo.testedUnit);
     await startUnits(running, warn);
-    if (!(await isOwnData(memo))) return forgetListings();
-    await mergeBack(directory, moved, warn);
+    if (!(await isCreatedHere(memo))) return forgetListings();
+    await mergeToLocal(directory, moved, warn);
     forgetListings();
     await removeRecord(manifestFile(directory).path);
-    await removeRecord(originFile(directory).path);
+    await removeRecord(dataSetOriginFile(directory).path);
     await removeRecord(reserveDirectory(directory));
     for (const path of [...moved].reverse()) {
       const source = `${directory}${path}`;
@@ -264,7 +264,7 @@ function pathsOf({ attachments }: SetupContext): string[] {
 }
 
 function movedPaths({ journal }: SetupContext): readonly string[] {
-  return journal.memo<DataMemo>('data')?.moved ?? [];
+  return journal.memo<DataUndo>('data')?.moved ?? [];
 }
 
 async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: (text: string) => void): Promise<void> {
@@ -274,8 +274,8 @@ async function warnOfKeptCopy({ directory, node, isOnDrbd }: PreCopyMemo, warn: 
 }
 
 /** Stops all that writes to the copied paths. The network services go on answering if they only read there, except in a restore. */
-async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataMemo>): Promise<void> {
-  const writing = writingServices(pathsOf(context), site);
+async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataUndo>): Promise<void> {
+  const writing = servicesWritingTo(pathsOf(context), site);
   const kept = context.options.restore ? [] : networkServices().filter((name) => !writing.includes(name));
   const replacesTftp = runsTftp() && kept.includes('tftp');
   await stopUnits(await runningSiteUnits(context));
@@ -290,7 +290,7 @@ async function stopWriters(site: SiteTable, { context, warn }: StepRun<DataMemo>
  * since it does not use the local tables.
  */
 function checkCopy({ node, attachments, options }: SetupContext): StepPlan {
-  const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && notAttached(attachments).length > 0;
+  const runsOnOwnData = unitProcesses(xcatdUnit).length > 0 && detachedPaths(attachments).length > 0;
   if (!runsOnOwnData || options.restore) return StepPlan.done('copied by an earlier run');
   const advice = remedy`run ${undoRun}, then start again`;
   return StepPlan.impossible(problem(`xCAT has been started on ${node} since its data was copied`, advice));
@@ -302,32 +302,32 @@ export function manifestOf({ set, database, versions, attachments }: SetupContex
 }
 
 /** Collects the origin record for joining nodes. It omits the owners of the database files, which every start resets. */
-async function originOf({ context, stop }: StepRun<DataMemo>): Promise<Origin> {
+async function originOf({ context, stop }: StepRun<DataUndo>): Promise<DataSetOrigin> {
   const { node, inventory } = context;
-  const [program = '', ...args] = ownersCommand([...standardPaths('sqlite'), ...context.shares]);
-  const { stdout } = await run(program, args, { timeoutMs: walkMs, stop });
+  const [program = '', ...args] = findOwnersCommand([...standardPaths('sqlite'), ...context.shares]);
+  const { stdout } = await run(program, args, { timeoutMs: walkTimeoutMs, stop });
   // The step "policy" fills these in, once xCAT runs on the copy.
   const interfaces = { dhcp: '', networks: [] };
   return { node, ...(inventory && { nodes: inventory.nodes }), owners: parseOwners(stdout), interfaces };
 }
 
 /** Whether this node created the data in the shared directory. A concurrent set-up on another node may have been first. */
-export async function isOwnData({ directory, node, moved }: Omit<DataMemo, 'running'>): Promise<boolean> {
+export async function isCreatedHere({ directory, node, moved }: Omit<DataUndo, 'running'>): Promise<boolean> {
   const owner = await readOwner(directory, Deadline.in(smallMs));
   return owner ? owner.node === node : moved.length > 0;
 }
 
-async function finishAll(work: StepRun<DataMemo>, { moved }: DataMemo, merged: readonly string[]): Promise<void> {
+async function finishAll(work: StepRun<DataUndo>, { moved }: DataUndo, merged: readonly string[]): Promise<void> {
   const { directory, node, attachments, hold, options } = work.context;
   for (const { path, source } of attachments) {
     if (moved.includes(path) && (await existsOnStorage(directory, source))) continue;
     await hold.require();
-    const copy = incomingCopy(path, directory, node);
+    const copy = stagedCopy(path, directory, node);
     const mayChange = merged.includes(path);
-    if (mayChange) await listLocal({ path, source });
+    if (mayChange) await recordLocalListing({ path, source });
     if (existsSync(path)) await finishCopy(copy, work, { checksum: options.checksum, mayChange });
     else await runOk('mkdir', ['-p', copy.to], { timeoutMs: smallMs });
-    if (mayChange) await recordListing(source, visibleTree(copy.to));
+    if (mayChange) await recordListing(source, fileTreeAt(copy.to));
   }
   await flushStorage(directory);
 }
@@ -337,13 +337,13 @@ function unusableProblem({ directory, fileSystem, database }: SetupContext): str
   return found?.grade === 'unusable' ? `${directory}: ${found.problem}: ${fileSystemAdvice}` : undefined;
 }
 
-function attachProblem(attachment: Attachment, mode: AttachMode): string | undefined {
+function attachProblem(attachment: SharedPath, mode: AttachMode): string | undefined {
   const { path } = attachment;
   // Only the administrator knows which of the two holds the real data.
-  if (existsSync(asidePath(path)) && attachmentState(attachment) === 'detached' && existsSync(path)) {
-    return `${path} and ${asidePath(path)} both exist: move away the one that is not needed`;
+  if (existsSync(originalPath(path)) && attachmentState(attachment) === 'detached' && existsSync(path)) {
+    return `${path} and ${originalPath(path)} both exist: move away the one that is not needed`;
   }
-  return attachObstacle(attachment, mode);
+  return whyPathCannotBeShared(attachment, mode);
 }
 
 /** Returns a problem if another node is copying, or was killed while copying. */
@@ -358,14 +358,14 @@ async function foreignDataProblem(context: SetupContext): Promise<string | undef
   const { directory, attachments } = context;
   const moved = movedPaths(context);
   const taken: string[] = [];
-  const live: Attachment[] = [];
+  const live: SharedPath[] = [];
   for (const attachment of attachments) {
     const { path, source } = attachment;
     if (moved.includes(path) || !(await existsOnStorage(directory, source))) continue;
     taken.push(source);
     if (attachmentState(attachment) === 'attached') live.push(attachment);
   }
-  const copiedBack = copiedBackFile(directory).read(Deadline.in(smallMs));
+  const copiedBack = removedManifestFile(directory).read(Deadline.in(smallMs));
   const isFormer = (await copiedBack.catch(() => undefined)) !== undefined;
   // The former set's DNS and DHCP directories would hide this node's current ones.
   const ofServices = isFormer ? await sharedServiceDirectories(directory, Deadline.in(smallMs)) : [];

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
-import type { OriginalServerState, Provision, WantedDatabase } from '../../database/provision';
-import { provisionFor } from '../../database/provisions';
+import type { OriginalServerState, ServerProvisioner, WantedDatabase } from '../../database/provision';
+import { provisionerFor } from '../../database/provisions';
 import { readTables } from '../../database/sqlite-migration';
-import { discardUnfinished, replaceFile, writeDurably } from '../../host/files/atomic-file';
+import { removeTemporaryFile, replaceFile, writeDurably } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { databaseClients } from '../../inspection/facts/database';
 import { startXcatd, stopXcatd } from '../../local-services';
@@ -19,7 +19,7 @@ import {
 import { cfglocFile, type DatabaseLocation, parseCfgloc, parseConnection, withHost } from '../../xcat/cfgloc';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { createTables, tableNames } from '../../xcat/tables';
-import { databaseProblem, outsideFilesProblem } from '../database-preflight';
+import { databaseProblem, unsharedFilesProblem } from '../database-preflight';
 
 const limitMs = 1_800_000;
 const lookMs = 60_000;
@@ -47,7 +47,7 @@ export const database: Step<DatabaseMemo> = {
 
   async check(context) {
     if (context.mode === 'join') {
-      const outside = context.isNew ? await outsideFilesProblem(context) : undefined;
+      const outside = context.isNew ? await unsharedFilesProblem(context) : undefined;
       return outside === undefined ? checkAccess(context) : StepPlan.impossible(outside);
     }
     if (context.journal.isDone('database') || !needsActivation(context)) return StepPlan.done('done by an earlier run');
@@ -125,7 +125,7 @@ async function listenOnVip(
 ): Promise<string> {
   const provision = provisionOf(context);
   const cfgloc = readLocalFile(cfglocFile) ?? '';
-  const wanted = accessAt(context.address.ip, await clientAddresses());
+  const wanted = accountAccess(context.address.ip, await clientAddresses());
   await stopXcatd();
   await note({ ...known, hosts: known.hosts ?? (await provision.hosts(deadline)) });
   await provision.listen(plannedAddresses(context), deadline);
@@ -140,13 +140,13 @@ async function listenOnVip(
  */
 export async function useLocalhost({ database, ip, virtual, journal }: RemovalContext): Promise<void> {
   const text = readLocalFile(cfglocFile);
-  const provision = provisionFor(database);
+  const provision = provisionerFor(database);
   if (text === undefined || provision === undefined || parseCfgloc(text).host !== ip) return;
   const deadline = Deadline.in(limitMs / 3);
   // Service nodes keep their access.
   const nodes = (await databaseClients(deadline)).filter(({ kind }) => kind === 'node');
   const clients = nodes.flatMap(({ addresses }) => addresses);
-  const wanted = { ...accessAt(ip, clients), virtual: virtual.map((one) => one.ip) };
+  const wanted = { ...accountAccess(ip, clients), virtual: virtual.map((one) => one.ip) };
   const moved = journal.pastMemo<DatabaseMemo>('database');
   const hosts = moved?.created ? [] : moved?.hosts;
   // An upgrade may have given the server another unit since.
@@ -193,20 +193,20 @@ async function checkAccess(context: SetupContext): Promise<StepPlan> {
 }
 
 async function extendAccess(context: SetupContext): Promise<void> {
-  await admitClients(context.database, context.address.ip);
+  await grantClientAccess(context.database, context.address.ip);
   if (context.database !== 'sqlite' && (await listenerChanges(context)).added.length > 0)
     await provisionOf(context).listen(plannedAddresses(context), Deadline.in(lookMs));
 }
 
 /** Grants database access to all clients that lack it. This is not rolled back if the run fails later. */
-export async function admitClients(engine: DatabaseEngine, address: string): Promise<void> {
+export async function grantClientAccess(engine: DatabaseEngine, address: string): Promise<void> {
   if (engine === 'sqlite') return;
   const clients = await withoutAccess(engine, await clientAddresses());
-  if (clients.length > 0) await provisionFor(engine).admit(accessAt(address, clients), Deadline.in(lookMs));
+  if (clients.length > 0) await provisionerFor(engine).admit(accountAccess(address, clients), Deadline.in(lookMs));
 }
 
 /** The access of xCAT's existing account, whose password is in cfgloc. */
-export function accessAt(address: string, clients: readonly string[] = []): WantedDatabase {
+export function accountAccess(address: string, clients: readonly string[] = []): WantedDatabase {
   return { address, clients, password: parseConnection(readLocalFile(cfglocFile) ?? '').password };
 }
 
@@ -216,7 +216,7 @@ function locationNow(): DatabaseLocation {
 
 /** Writes cfgloc, or deletes it if `text` is null. It contains a password, so it is never readable by others, even briefly. */
 export async function putCfgloc(text: string | null, path = cfglocFile): Promise<void> {
-  discardUnfinished(path);
+  removeTemporaryFile(path);
   const now = readLocalFile(path) ?? null;
   if (text === now) return;
   if (text === null) return rmSync(path, { force: true });
@@ -224,8 +224,8 @@ export async function putCfgloc(text: string | null, path = cfglocFile): Promise
   await replaceFile(path, text, 0o600);
 }
 
-function provisionOf(context: Pick<SetupContext, 'database'>): Provision {
-  const provision = provisionFor(context.database);
+function provisionOf(context: Pick<SetupContext, 'database'>): ServerProvisioner {
+  const provision = provisionerFor(context.database);
   if (provision === undefined) throw new Error(`xCAT's tables cannot be moved into ${context.database}`);
   return provision;
 }

@@ -1,11 +1,11 @@
 import { vip } from '../../cluster/configuration/resources';
 import { arbiterResources } from '../../cluster/fencing/edits';
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import { kernelNic, splitAlias } from '../../host/network/interfaces';
 import { virtualAddressIn } from '../../host/network/virtual-address';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import { type Cib, clusterProperty, findResource, isTrue, valuesOf } from '../../pacemaker/cib';
 import { isActiveHere, isNewHost } from '../../runner/membership';
 import { askActiveNode } from '../../runner/relay/active-node';
@@ -67,7 +67,7 @@ export const interfaces: Step<{ readonly endsMaintenance: boolean }> = {
   },
 };
 
-function addressesOf({ address, extraVips }: SetupContext): { id: string; address: HeldAddress }[] {
+function addressesOf({ address, extraVips }: SetupContext): { id: string; address: NicAddress }[] {
   const further = extraVips.flatMap((one) => (one.registeredAs ? { id: one.registeredAs, address: one } : []));
   return [{ id: vip.name, address }, ...further];
 }
@@ -85,7 +85,7 @@ async function misnamedIn(cib: Cib, context: SetupContext) {
 }
 
 /** Whether every node is known to have an address of its own in the network of this one, by which the agent finds the interface. */
-function hasOwnAddresses(address: HeldAddress, { ownAddresses, records, node }: SetupContext): boolean {
+function hasOwnAddresses(address: NicAddress, { ownAddresses, records, node }: SetupContext): boolean {
   const others = records.filter((record) => record.node !== node).map(({ addresses = [] }) => addresses);
   return [ownAddresses, ...others].every((own) => own.some((one) => virtualAddressIn(one, [address])));
 }
@@ -108,7 +108,7 @@ async function probeAddresses(context: SetupContext): Promise<void> {
   // Without --force, a member would refresh its whole group.
   for (const { id } of addressesOf(context))
     await runToolOk('crm_resource', ['--refresh', '--force', '--resource', id], {});
-  await clusterAtRest(probeMs);
+  await waitForIdleCluster(probeMs);
 }
 
 async function endMaintenance(): Promise<void> {

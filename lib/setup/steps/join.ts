@@ -1,20 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unpinStorage } from '../../cluster/change/storage-pin';
-import { dropPropertySet } from '../../cluster/property-set';
+import { deleteSetOfDataSet } from '../../cluster/property-set';
 import { extraVipsToRecord } from '../../features/extra-vips/steps';
 import { discardOriginalFiles } from '../../host/files/original-files';
 import { isActive, startTrigger, stopTrigger } from '../../host/programs/units';
-import { forgetSet } from '../../journal/removal-progress';
+import { clearDataSetMembership } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { clusterGuarantees } from '../../pacemaker/fencing/node-state';
+import { clusterConfirms } from '../../pacemaker/fencing/node-state';
 import { compareTimer, stopComparing } from '../../readiness/comparison/refresh';
 import { clearFailedDrill } from '../../readiness/failed-drill';
 import { askActiveNode } from '../../runner/relay/active-node';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { removeRecord } from '../../transfer/copy';
 import { leaveSharedDirectory } from '../../transfer/leaving';
-import { localSet, writeLocalSet } from '../../xcat/records/local-set';
+import { localSetId, writeLocalSetId } from '../../xcat/records/local-set';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { pendingSetupId } from '../compat/pending-options';
 import { putNodeRecord } from '../node-records';
@@ -48,14 +48,14 @@ export const join: Step<JoinMemo> = {
     const isKnown = owner !== undefined && clusterNodes.includes(owner.node);
     const isAtWork = isKnown && (owner.state === 'held' || !records.some((record) => record.node === owner.node));
     const owned = mode === 'join' && !registered && isAtWork && owner.node !== node;
-    if (owned && !(await clusterGuarantees(owner.node, 'dead', Deadline.in(limitMs)))) {
+    if (owned && !(await clusterConfirms(owner.node, 'dead', Deadline.in(limitMs)))) {
       return StepPlan.impossible(
         `xcatha-setup is still running on ${owner.node}, or was killed there: let it finish there first; if that host is lost, try again when the cluster has fenced it`,
       );
     }
     const { joined: _when, ...found } = records.find((record) => record.node === node) ?? {};
     const wanted: unknown = JSON.parse(JSON.stringify(recordOf(context)));
-    const isEntered = isDeepStrictEqual(found, wanted) && localSet() === set;
+    const isEntered = isDeepStrictEqual(found, wanted) && localSetId() === set;
     const areActive = await Promise.all(timers.map((timer) => isActive(timer, Deadline.in(limitMs))));
     const stopped = timers.filter((_timer, index) => !areActive[index]);
     if (isEntered && stopped.length === 0)
@@ -70,9 +70,9 @@ export const join: Step<JoinMemo> = {
     const { directory, node, relayed } = context;
     const before = context.records.find((record) => record.node === node);
     await note(
-      memo ?? { record: nodeRecordFile(directory, node).path, before, set: localSet(), relayedFor: relayed && node },
+      memo ?? { record: nodeRecordFile(directory, node).path, before, set: localSetId(), relayedFor: relayed && node },
     );
-    await writeLocalSet(context.set);
+    await writeLocalSetId(context.set);
     const record = { ...recordOf(context), joined: Math.floor(Date.now() / 1000) };
     await (relayed ? askActiveNode(node, 'record', { record }) : putNodeRecord(directory, node, record));
     // At boot they start together with Pacemaker.
@@ -84,7 +84,7 @@ export const join: Step<JoinMemo> = {
     if (relayedFor !== undefined) await askActiveNode(relayedFor, 'record', { record: before }).catch(keep);
     else if (before) await nodeRecordFile(before.directory, before.node).write(before, Deadline.in(limitMs));
     else await removeRecord(record);
-    await writeLocalSet(set);
+    await writeLocalSetId(set);
     if (set === undefined) await stopTimers();
   },
 };
@@ -119,7 +119,7 @@ export const leave: RemovalStep = {
   title: ({ node, set }) => `${node} has left data set ${set}`,
 
   async check({ directory, node, withoutStorage, takesData }) {
-    if (localSet() === undefined) return StepPlan.done('this node belongs to no data set');
+    if (localSetId() === undefined) return StepPlan.done('this node belongs to no data set');
     return StepPlan.todo(
       `remove ${withoutStorage ? '' : `${nodeRecordFile(directory, node).path} and `}/var/lib/xcatha/set.json`,
       ...(takesData ? [copyNotice(directory)] : []),
@@ -130,11 +130,11 @@ export const leave: RemovalStep = {
     const { directory, journal } = context;
     if (await leaveSharedDirectory(context)) say(copyNotice(directory));
     await unpinStorage(context.node);
-    await dropPropertySet(pendingSetupId, context.set);
+    await deleteSetOfDataSet(pendingSetupId, context.set);
     await stopTimers();
     await clearFailedDrill(context.node);
     discardOriginalFiles();
-    await forgetSet();
+    await clearDataSetMembership();
     // Remove the journal last: a removal killed here has nothing left to do, and a new set-up does not need it.
     journal.remove();
   },

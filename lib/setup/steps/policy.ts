@@ -1,13 +1,13 @@
 import { staticHostname } from '../../host/names/static-hostname';
-import { namedInterfaces } from '../../inspection/facts/node-differences';
+import { tableInterfaces } from '../../inspection/facts/node-differences';
 import { Deadline } from '../../ocf/deadline';
-import { roleStateIn } from '../../role-state/role-state';
+import { savedStateIn } from '../../role-state/role-state';
 import { isActiveHere } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { roleFiles } from '../../services/data/role-files';
+import { savedFiles } from '../../services/data/role-files';
 import { readSite, readTable } from '../../xcat/client';
-import { originFile } from '../../xcat/records/origin';
-import { addTrust, missingTrust, untrustedNames } from '../../xcat/tables';
+import { dataSetOriginFile } from '../../xcat/records/origin';
+import { addTrustRule, missingTrustRules, untrustedNames } from '../../xcat/tables';
 
 const limitMs = 120_000;
 
@@ -37,21 +37,21 @@ export const policy: Step<{ readonly directory: string }> = {
     await note({ directory });
     await trustNames(namesOf(context));
     const deadline = Deadline.in(limitMs);
-    const origin = await originFile(directory).read(deadline);
+    const origin = await dataSetOriginFile(directory).read(deadline);
     // Only earlier releases read the interfaces, when a node joins.
-    const interfaces = namedInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
-    if (origin) await originFile(directory).write({ ...origin, interfaces }, deadline);
-    // Save the role state for the first start of the management node, which may be on another node.
-    const roleState = roleStateIn(directory, deadline);
+    const interfaces = tableInterfaces(await readTable('site', deadline), await readTable('networks', deadline));
+    if (origin) await dataSetOriginFile(directory).write({ ...origin, interfaces }, deadline);
+    // Save the saved state for the first start of the management node, which may be on another node.
+    const savedState = savedStateIn(directory, deadline);
     const site = await readSite(deadline);
-    for (const { saveInitial } of roleFiles)
-      await saveInitial?.(site, roleState, context.options.restore === undefined);
+    for (const { saveInitial } of savedFiles)
+      await saveInitial?.(site, savedState, context.options.restore === undefined);
   },
 
-  /** The rules exist only in the copy and need no undo. The saved role state, with root's key, is outside it. */
+  /** The rules exist only in the copy and need no undo. The saved saved state, with root's key, is outside it. */
   async undo({ memo: { directory } }) {
-    const roleState = roleStateIn(directory, Deadline.in(limitMs));
-    for (const name of roleFiles.flatMap(({ records = [] }) => records)) await roleState.remove(name);
+    const savedState = savedStateIn(directory, Deadline.in(limitMs));
+    for (const name of savedFiles.flatMap(({ records = [] }) => records)) await savedState.remove(name);
   },
 };
 
@@ -61,7 +61,7 @@ async function trustHere(context: SetupContext): Promise<StepPlan> {
   const deadline = Deadline.in(limitMs);
   // Where xcatd does not answer, check and status report it.
   const missing = await readTable('policy', deadline).then(
-    (rows) => missingTrust(rows, names),
+    (rows) => missingTrustRules(rows, names),
     () => [],
   );
   if (missing.length === 0) return StepPlan.unneeded('it is in the shared data');
@@ -73,7 +73,7 @@ async function trustHere(context: SetupContext): Promise<StepPlan> {
 /** Adds the missing rules to the policy table. @throws Failure `xcat-table`; Error. */
 export async function trustNames(names: readonly string[]): Promise<void> {
   const deadline = Deadline.in(limitMs);
-  for (const rule of missingTrust(await readTable('policy', deadline), names)) await addTrust(rule, deadline);
+  for (const rule of missingTrustRules(await readTable('policy', deadline), names)) await addTrustRule(rule, deadline);
   const left = untrustedNames(await readTable('policy', deadline), names);
   if (left.length > 0) throw new Error(`xCAT has no policy rule for ${left.join(', ')} although chdef succeeded`);
 }

@@ -4,15 +4,15 @@ import {
   type RegistrationRequest,
   register as registerGroup,
 } from '../../cluster/change/register';
-import { movableStorage, pinStorage } from '../../cluster/change/storage-pin';
+import { pinStorage, storageRunningHere } from '../../cluster/change/storage-pin';
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import type { GroupOptions } from '../../cluster/configuration/resources';
-import { fencesOf } from '../../cluster/fencing/request';
+import { requestedDevices } from '../../cluster/fencing/request';
 import { registeredUnits } from '../../cluster/state/followers';
 import { registeredParameters } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
-import { bannedByProbe, relatedIds } from '../../cluster/state/probes';
-import { clusterSituation } from '../../cluster/state/situation';
+import { allOwnPrimitiveIds, bannedByProbe } from '../../cluster/state/probes';
+import { readClusterStatus } from '../../cluster/state/situation';
 import { features } from '../../features/features';
 import { withLocalState } from '../../features/units/resources';
 import { messageFor } from '../../findings/finding';
@@ -20,13 +20,13 @@ import { stepTextWidth, wrap } from '../../findings/render';
 import { savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { clusterAtRest, queryCib, runToolOk } from '../../pacemaker/access';
+import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
 import type { Cib } from '../../pacemaker/cib';
-import { allowedNodes, isNewHost, isUnstarted, outdatedText, staysStopped } from '../../runner/membership';
+import { allowedNodes, isNewHost, mayRunNowhere, outdatedNodesText, waitsForOtherNodes } from '../../runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { configuredServices } from '../../services/required/role-services';
 import { addToManifest } from '../../xcat/records/manifest';
-import { collectLateFiles } from './late-files';
+import { mergeLocalWrites } from './late-files';
 
 const limitMs = 180_000;
 
@@ -46,10 +46,10 @@ const drafts = new WeakMap<SetupContext, RegistrationPlan>();
 export const register: Step<{ readonly admitsNode: true }> = {
   id: 'register',
   name: 'the registration',
-  title: (context) => `the group g-xcat is registered in the cluster${staysStopped(context) ? ', stopped' : ''}`,
+  title: (context) => `the group g-xcat is registered in the cluster${waitsForOtherNodes(context) ? ', stopped' : ''}`,
 
   async check(context) {
-    const outdated = outdatedText(context);
+    const outdated = outdatedNodesText(context);
     if (outdated !== undefined) return { ...StepPlan.unneeded(outdated), warnings: [outdated] };
     try {
       const plan = await planRegistration(requestOf(context), { deadline: Deadline.in(limitMs) });
@@ -78,22 +78,23 @@ export const firstStart: Step = {
   id: 'first-start',
   name: 'the first start',
   title: () => 'the cluster starts the management node',
-  applies: (context) => isUnstarted(context) && !staysStopped(context) && outdatedText(context) === undefined,
+  applies: (context) =>
+    mayRunNowhere(context) && !waitsForOtherNodes(context) && outdatedNodesText(context) === undefined,
 
   check: async () => StepPlan.todo('wait until all resources are started'),
 
   async run(work) {
     const { stop, warn } = work;
-    const isRunning = async () => (await clusterSituation().catch(() => undefined))?.activeNode !== undefined;
+    const isRunning = async () => (await readClusterStatus().catch(() => undefined))?.activeNode !== undefined;
     let idle = 0;
     const isOver = async (): Promise<boolean> => {
       if (stop.aborted || (await isRunning())) return true;
-      idle = (await clusterAtRest(1000)) ? idle + 1 : 0;
+      idle = (await waitForIdleCluster(1000)) ? idle + 1 : 0;
       return idle >= idleLooks;
     };
     await waitUntil(isOver, Deadline.in(settleMs), 1000);
     if (!(await isRunning())) warn('the management node does not run yet: xcatha-setup status says why');
-    await collectLateFiles(work);
+    await mergeLocalWrites(work);
   },
 };
 
@@ -137,7 +138,7 @@ function requestOf(context: SetupContext): RegistrationRequest {
     nodes: context.nodes ?? context.clusterNodes,
     allowed: allowedNodes(context),
     unlisted: context.unlisted,
-    fences: fencesOf(options, context.hasWatchdog),
+    fences: requestedDevices(options, context.hasWatchdog),
     noFencing: !options.fencing,
   };
 }
@@ -154,7 +155,7 @@ export const removeGroup: RemovalStep = {
     if (problem !== undefined) return StepPlan.impossible(problem);
     const objects = ownedObjects(cib);
     if (objects.length === 0) return StepPlan.done('the cluster has no group g-xcat');
-    const storage = takesData ? await movableStorage(cib, node) : [];
+    const storage = takesData ? await storageRunningHere(cib, node) : [];
     return StepPlan.todo(
       ...storage.map(({ attributes }) => `keep ${attributes.id} on ${node} until the data is copied`),
       'stop g-xcat',
@@ -190,7 +191,7 @@ export const probes: Step = {
   async check(context) {
     const ids = await outdatedProbes(context, await queryCib());
     if (ids.length > 0) return StepPlan.todo(`crm_resource --refresh --node ${context.node}, for ${ids.join(', ')}`);
-    if (context.banned.includes(context.node) && !isUnstarted(context))
+    if (context.banned.includes(context.node) && !mayRunNowhere(context))
       return StepPlan.todo('wait for the first probes');
     return StepPlan.done('none has found a resource "not installed"');
   },
@@ -208,7 +209,7 @@ async function refreshProbes({ context, stop }: StepRun): Promise<void> {
   const ids = await outdatedProbes(context, await queryCib());
   // Without --force, each member would refresh its whole group.
   for (const id of ids) await runToolOk('crm_resource', ['--refresh', '--force', '--resource', id, '--node', node], {});
-  await clusterAtRest(probeMs, stop);
+  await waitForIdleCluster(probeMs, stop);
   const cib = await queryCib();
   const left = bannedByProbe(cib, node, await outdatedProbes(context, cib));
   if (left.length > 0)
@@ -221,7 +222,7 @@ async function refreshProbes({ context, stop }: StepRun): Promise<void> {
  */
 async function outdatedProbes(context: SetupContext, cib: Cib): Promise<string[]> {
   const units = await withLocalState(registeredUnits(cib), Deadline.in(unitsMs));
-  const ids = relatedIds(cib).filter((id) => !units.some((unit) => unit.id === id && !unit.installed));
+  const ids = allOwnPrimitiveIds(cib).filter((id) => !units.some((unit) => unit.id === id && !unit.installed));
   const failed = isNewHost(context) ? failCounts(cib).filter(({ node }) => node === context.node) : [];
   const banned = bannedByProbe(cib, context.node, ids);
   return ids.filter((id) => banned.includes(id) || failed.some(({ resource }) => resource === id));

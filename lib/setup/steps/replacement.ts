@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { changeCib, deleteElements } from '../../cluster/change/draft';
-import { namesAny } from '../../cluster/change/unregister';
+import { refersTo } from '../../cluster/change/unregister';
 import { groupId } from '../../cluster/configuration/model';
 import { storageAndParents } from '../../cluster/state/dependencies';
-import { relatedIds } from '../../cluster/state/probes';
+import { allOwnPrimitiveIds } from '../../cluster/state/probes';
 import { messageOf } from '../../ocf/failure';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import { type Cib, constraints, findResource, type XmlElement } from '../../pacemaker/cib';
@@ -19,7 +19,7 @@ import { updateRegistration } from './register';
 // The steps for a host that joins a running pair under a new name or address. None is rolled back, and none fails the run.
 
 /** Has the active node admit this host, since xCAT's tables and the database's access rules can only be changed there. */
-export const admission: Step = {
+export const admitHostStep: Step = {
   id: 'admission',
   name: 'the admission by the active node',
   title: ({ node }) => `xCAT and its database accept ${node}`,
@@ -50,7 +50,7 @@ export const admission: Step = {
  * Removes former nodes from the cluster. Their devices and records are deleted only when a new host replaces them (`departed`), because a
  * node may also leave temporarily.
  */
-export const formerNodes: Step = {
+export const removeFormerNodesStep: Step = {
   id: 'former-nodes',
   name: 'the former nodes',
   title: ({ departed, unlisted }) =>
@@ -98,10 +98,10 @@ export function objectsOfFormerNodes(cib: Cib, nodes: readonly string[]): XmlEle
     return device !== undefined && (hostsOf(device)?.every(isFormer) ?? false) && !isInLevel;
   };
   const devices = nodes.map(fenceId).filter(isUnused);
-  const related = new Set([groupId, ...relatedIds(cib), ...storageAndParents(cib)]);
+  const related = new Set([groupId, ...allOwnPrimitiveIds(cib), ...storageAndParents(cib)]);
   return [
     ...constraints(cib).filter(
-      (one) => namesAny(one, new Set(devices)) || (isFormer(one.attributes.node) && namesAny(one, related)),
+      (one) => refersTo(one, new Set(devices)) || (isFormer(one.attributes.node) && refersTo(one, related)),
     ),
     ...levelElements(cib).filter(({ attributes }) => levels.some(({ id }) => id === attributes.id)),
     ...devices.flatMap((id) => findResource(cib, id) ?? []),

@@ -3,40 +3,40 @@ import { hasUnrecordedAddress } from '../../features/extra-vips/steps';
 import { sampleText } from '../../findings/finding';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
-import { freeName, isBelow } from '../../host/files/paths';
-import type { Attachment } from '../../host/storage/attachment';
-import { copyIn } from '../../host/storage/copy-in';
-import { addressingHere } from '../../inspection/facts/host-addresses';
-import { ownSite } from '../../inspection/facts/own-xcat';
-import { loopWarnings } from '../../inspection/facts/resolving';
+import { isBelow, unusedPath } from '../../host/files/paths';
+import type { SharedPath } from '../../host/storage/attachment';
+import { copyToShared } from '../../host/storage/copy-in';
+import { readAddressing } from '../../inspection/facts/host-addresses';
+import { localSite } from '../../inspection/facts/own-xcat';
+import { dnsLoopWarnings } from '../../inspection/facts/resolving';
 import { stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import {
-  mentionsPlan,
+  hostMentionLines,
+  readdressDnsAndDhcp,
   readdressPlan,
   readdressProblems,
-  readdressRunning,
   runningConfigurations,
 } from '../../readdressing/service-files';
-import { roleStateIn } from '../../role-state/role-state';
+import { savedStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { isActiveHere, needsActivation } from '../../runner/membership';
 import { plannedAddresses, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
 import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';
-import { dropDataRecords, recordGenerated } from '../../services/data/record';
+import { dropDataRecords, recordConfigExists } from '../../services/data/record';
 import { replaceHostsInText } from '../../services/data/settings';
-import { acceptedRewrite, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
+import { checkedRewrite, type SiteConfiguration, siteConfigurations } from '../../services/data/site-configuration';
 import { chooseDhcp, dhcpUnits } from '../../services/dhcp/dhcpd';
 import { dnsCorrections } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import type { ServiceInstance } from '../../services/selection';
 import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../transfer/copy';
-import { attachedSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached';
 import type { SiteTable } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
-import type { DataMemo } from './data';
+import type { DataUndo } from './data';
 
 const limitMs = 120_000;
 const zonesMs = 30_000;
@@ -59,12 +59,12 @@ export const serviceData: Step<Memo> = {
 
   async check(context) {
     if (context.mode === 'join')
-      return isActiveHere(context) && attachedSet()
+      return isActiveHere(context) && usedDataSet()
         ? checkRunning(context)
         : StepPlan.unneeded('it is in the shared data');
     if (context.journal.isDone('service-data') || !needsActivation(context))
       return StepPlan.done('copied by an earlier run');
-    const site = await ownSite();
+    const site = await localSite();
     const exchange = await exchangeFor(context, site);
     const kept = siteConfigurations(site).filter((one) => isKept(one, site));
     const problems = await readdressProblems(kept, exchange);
@@ -75,7 +75,7 @@ export const serviceData: Step<Memo> = {
       ...kept.map(
         ({ service }) => `keep the configuration of ${service.units[0]}: ${pathsOf(service, context).join(', ')}`,
       ),
-      ...kept.flatMap((one) => [...readdressPlan(one, exchange), ...mentionsPlan(one, exchange)]),
+      ...kept.flatMap((one) => [...readdressPlan(one, exchange), ...hostMentionLines(one, exchange)]),
       ...(movesDns ? dnsNotes(context) : []),
       `the first start generates ${kept.length > 0 ? 'any other' : 'the'} configuration from xCAT's tables`,
     );
@@ -84,15 +84,15 @@ export const serviceData: Step<Memo> = {
 
   async run(work) {
     const { context, warn } = work;
-    const site = await readSavedSite(roleStateIn(context.directory, Deadline.in(limitMs)));
+    const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(limitMs)));
     const exchange = await exchangeFor(context, site);
-    if (context.mode === 'join') return readdressRunning(site, exchange, warn);
+    if (context.mode === 'join') return readdressDnsAndDhcp(site, exchange, warn);
     await stopServices(context.database, ['http', 'tftp']);
     await copyAll(site, exchange, work);
   },
 
   async undo({ memo }) {
-    await dropDataRecords(roleStateIn(memo.directory, Deadline.in(limitMs)));
+    await dropDataRecords(savedStateIn(memo.directory, Deadline.in(limitMs)));
     await removeCopies(memo);
   },
 };
@@ -117,7 +117,7 @@ async function copyWarnings(
     return why ? [`${file} is not taken over, because ${why}; a copy goes to ${directory}/.xcatha/kept`] : [];
   });
   const dns = configurations.find((one) => one.service.name === 'named' && isKept(one, site));
-  const loops = await loopWarnings(site, dns !== undefined, Deadline.in(limitMs));
+  const loops = await dnsLoopWarnings(site, dns !== undefined, Deadline.in(limitMs));
   return [...notKept, ...loops, ...(dns ? await recordWarnings(dns.files, hosts) : [])];
 }
 
@@ -134,7 +134,7 @@ async function recordWarnings(configuration: ConfigFiles, hosts: ServerReplaceme
 async function exchangeFor(context: SetupContext, { domain = '' }: SiteTable): Promise<ServerReplacements> {
   const { nodes = context.clusterNodes, records, clusterAddresses } = context;
   const hosts = { virtual: plannedAddresses(context), nodes, records, clusterAddresses };
-  return (await addressingHere(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(limitMs))).exchange;
+  return (await readAddressing(hosts, { site: [{ key: 'domain', value: domain }] }, Deadline.in(limitMs))).exchange;
 }
 
 function isKept(configuration: SiteConfiguration, site: SiteTable): boolean {
@@ -157,42 +157,42 @@ function pathsOf(service: ServiceInstance, { directory }: SetupContext): string[
 
 async function copyAll(site: SiteTable, exchange: ServerReplacements, work: StepRun<Memo>): Promise<void> {
   const { directory, attachments } = work.context;
-  const roleState = roleStateIn(directory, Deadline.in(limitMs));
+  const savedState = savedStateIn(directory, Deadline.in(limitMs));
   const all = siteConfigurations(site).filter(({ state }) => state !== 'unused');
   const kept = all.filter((one) => isKept(one, site));
   const services = kept.map(({ service }) => service);
   const places = serviceAttachments(services, directory);
-  await copyDirectories(places, roleState.deadline, work);
+  await copyDirectories(places, savedState.deadline, work);
   for (const one of kept) {
-    const rewritten = await acceptedRewrite(one, exchange, roleState.deadline);
+    const rewritten = await checkedRewrite(one, exchange, savedState.deadline);
     await writeConfigFiles(inCopies(rewritten, [...places, ...attachments]));
-    await recordGenerated(one.service, roleState, (text) => replaceHostsInText(text, exchange, one.settings));
+    await recordConfigExists(one.service, savedState, (text) => replaceHostsInText(text, exchange, one.settings));
   }
-  await saveConsoleServer(roleState, consoleServerAmong(services, work.context));
+  await saveConsoleServer(savedState, consoleServerAmong(services, work.context));
   for (const { service } of all.filter((one) => !kept.includes(one))) {
-    const copy = await backUpConfiguration(service, serviceAttachments([service], directory), roleState);
+    const copy = await backUpConfiguration(service, serviceAttachments([service], directory), savedState);
     work.say(`the former configuration of ${service.units[0]} is kept in ${copy}`);
   }
 }
 
-async function copyDirectories(places: readonly Attachment[], deadline: Deadline, work: StepRun<Memo>): Promise<void> {
+async function copyDirectories(places: readonly SharedPath[], deadline: Deadline, work: StepRun<Memo>): Promise<void> {
   const { context, memo, note } = work;
   const { directory } = context;
   if (memo) await removeCopies(memo);
   // Move existing directories aside, so that an undo deletes only this step's copies.
   for (const { source } of places)
-    if (await existsOnStorage(directory, source)) await moveTree(source, freeName(`${source}.xcatha-before`));
+    if (await existsOnStorage(directory, source)) await moveTree(source, unusedPath(`${source}.xcatha-before`));
   await note({ directory, copies: places.map(({ source }) => source) });
   for (const place of places) {
     await makeParents(place.source.slice(directory.length), directory);
-    await copyIn(place, directory, deadline);
+    await copyToShared(place, directory, deadline);
   }
 }
 
 /**
- * Maps the files to the paths of their copies in the shared directory. Single files have no copy there; they are kept in the role state.
+ * Maps the files to the paths of their copies in the shared directory. Single files have no copy there; they are kept in the saved state.
  */
-function inCopies(files: ConfigFiles, places: readonly Attachment[]): ConfigFiles {
+function inCopies(files: ConfigFiles, places: readonly SharedPath[]): ConfigFiles {
   const copies = new Map<string, string>();
   for (const [file, text] of files) {
     const real = resolveLinks(file);
@@ -209,7 +209,7 @@ function consoleServerAmong(
   services: readonly ServiceInstance[],
   { journal }: SetupContext,
 ): ConsoleServer | undefined {
-  const ran = journal.memo<DataMemo>('data')?.running ?? [];
+  const ran = journal.memo<DataUndo>('data')?.running ?? [];
   const servers = services.flatMap(({ name, units }) => (isConsoleServer(name) ? [{ name, units }] : []));
   return (servers.find(({ units }) => units.some((unit) => ran.includes(unit))) ?? servers.at(-1))?.name;
 }
@@ -224,7 +224,7 @@ async function removeCopies({ directory, copies }: Memo): Promise<void> {
 
 async function checkRunning(context: SetupContext): Promise<StepPlan> {
   const deadline = Deadline.in(limitMs);
-  const site = await readSavedSite(roleStateIn(context.directory, deadline));
+  const site = await readSavedSite(savedStateIn(context.directory, deadline));
   const exchange = await exchangeFor(context, site);
   const running = runningConfigurations(site);
   const problems = await readdressProblems(running, exchange);
@@ -239,5 +239,5 @@ async function checkRunning(context: SetupContext): Promise<StepPlan> {
   )
     plan.push('have named listen on the virtual addresses, send from them, and know their names');
   if (plan.length === 0) return StepPlan.done('it names no single host as a server');
-  return StepPlan.todo(...plan, ...running.flatMap((one) => mentionsPlan(one, exchange)));
+  return StepPlan.todo(...plan, ...running.flatMap((one) => hostMentionLines(one, exchange)));
 }

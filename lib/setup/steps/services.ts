@@ -1,5 +1,5 @@
 import { databaseFor } from '../../database/engines';
-import { pastChanges, siteUnitsToRestore } from '../../features/units/steps';
+import { journaledUnitChanges, siteUnitsToRestore } from '../../features/units/steps';
 import { type Finding, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import {
@@ -13,9 +13,9 @@ import { listeningPorts } from '../../host/network/ports';
 import { cancelNotifications } from '../../host/nfs/lock-holders';
 import { nfsPort } from '../../host/nfs/ports';
 import {
+  clusterManagedUnits,
   configureUnit,
   hasOutdatedDropIns,
-  ownedUnitsNow,
   releaseUnits,
   takeOverUnits,
   updateOwnedUnits,
@@ -30,15 +30,15 @@ import {
   startUnit,
   stopUnit,
 } from '../../host/programs/units';
-import { starterFacts } from '../../inspection/facts/unit-starters';
-import { managedUnitStarters } from '../../inspection/rules/unit-starters';
+import { activatorFacts } from '../../inspection/facts/unit-starters';
+import { managedActivatorFindings } from '../../inspection/rules/unit-starters';
 import { savedProgress } from '../../journal/removal-progress';
-import { bootUnits, idleUnits, runningServices, stopServices } from '../../local-services';
+import { bootUnits, runningServices, stoppedHostUnits, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
-import { mentionsPlan, runningConfigurations } from '../../readdressing/service-files';
-import { roleStateIn } from '../../role-state/role-state';
+import { hostMentionLines, runningConfigurations } from '../../readdressing/service-files';
+import { savedStateIn } from '../../role-state/role-state';
 import { readSavedSite } from '../../role-state/saved-site';
 import { isActiveHere, isSuperseded, needsActivation } from '../../runner/membership';
 import {
@@ -50,10 +50,10 @@ import {
   StepPlan,
 } from '../../runner/step';
 import { isNonXcatd, type NonXcatdService, startService } from '../../services/actions/start-service';
-import { catalogue, generatedFiles, isIndependent, serviceNames, unitsOf } from '../../services/catalogue';
+import { catalogue, generatedFiles, needsOwnPackage, serviceNames, unitsOf } from '../../services/catalogue';
 import { correctLogRotation } from '../../services/console-logs';
 import { isConsoleServer } from '../../services/consoles';
-import { roleFiles } from '../../services/data/role-files';
+import { savedFiles } from '../../services/data/role-files';
 import { readdressUnit, siteConfigurations } from '../../services/data/site-configuration';
 import { runningDhcp } from '../../services/dhcp/configuration';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
@@ -66,16 +66,16 @@ import {
   withdrawExports,
 } from '../../services/nfs/exports';
 import { stopServer } from '../../services/nfs/server';
-import { exportsBelongToRole, hasExportsMark, nfs, nfsRuns, reexport } from '../../services/nfs/service';
+import { editedExports, exportsOnlyShared, nfs, nfsRuns, reexport } from '../../services/nfs/service';
 import { chooseServices, type ServiceInstance, withChosenDhcp } from '../../services/selection';
-import { roleOwnedUnits } from '../../services/unit-settings';
-import { attachedSet } from '../../xcat/attached';
+import { unitsToManage } from '../../services/unit-settings';
+import { usedDataSet } from '../../xcat/attached';
 import { readSite, type SiteTable } from '../../xcat/client';
 import { attachmentsOf, xcatdUnit } from '../../xcat/layout';
-import { localSet } from '../../xcat/records/local-set';
-import { startedForOldSetup } from '../compat/old-tables';
-import { ownAddressing } from './attributes';
-import type { DataMemo } from './data';
+import { localSetId } from '../../xcat/records/local-set';
+import { unitsLeftByOldSetup } from '../compat/old-tables';
+import { localHostAddressing } from './attributes';
+import type { DataUndo } from './data';
 
 const limitMs = 60_000;
 /**
@@ -115,7 +115,7 @@ export const services: Step<ServicesMemo> = {
     if (problems.length > 0) return StepPlan.impossible(...problems);
     const running = runningHere(context);
     const enabled = await enabledAmong(bootUnits(context.database));
-    const isOutdated = hasOutdatedDropIns(roleOwnedUnits());
+    const isOutdated = hasOutdatedDropIns(unitsToManage());
     const dhcp = await dhcpToRestart(context);
     const exported = exportsToWithdraw(context);
     const plan = [
@@ -131,23 +131,23 @@ export const services: Step<ServicesMemo> = {
   },
 
   async run({ context, memo, note }) {
-    const roleState = roleStateIn(context.directory, Deadline.in(limitMs));
+    const savedState = savedStateIn(context.directory, Deadline.in(limitMs));
     const isExporting = exportsToWithdraw(context).length > 0;
-    const withdraws = memo?.withdraws ?? (isExporting && !hasExportsMark());
+    const withdraws = memo?.withdraws ?? (isExporting && !editedExports());
     const enabled = [...new Set([...(memo?.enabled ?? []), ...(await enabledAmong(bootUnits(context.database)))])];
     const running = memo?.running ?? runningHere(context);
-    const idle = memo?.idle ?? idleUnits();
-    const owned = memo?.owned ?? ownedUnitsNow();
+    const idle = memo?.idle ?? stoppedHostUnits();
+    const owned = memo?.owned ?? clusterManagedUnits();
     const keeps = memo?.keeps ?? needsConfigBackup(context);
     const noted = { enabled, running, idle, owned, keeps, withdraws };
     await note(noted);
     if (isExporting || (withdraws && !isActiveHere(context))) {
-      if (context.mode === 'create') await saveInitialExports(placesOf(context), roleState);
+      if (context.mode === 'create') await saveInitialExports(placesOf(context), savedState);
       await withdrawExports(placesOf(context));
       await applyExports();
       // Without the exports of --share paths, the NFS server may turn out to serve nothing else.
       const more = await enabledAmong(bootUnits(context.database));
-      const unused = exportsBelongToRole() && (await nfsRuns(Deadline.in(limitMs))) ? nfs.units() : [];
+      const unused = exportsOnlyShared() && (await nfsRuns(Deadline.in(limitMs))) ? nfs.units() : [];
       await note({
         ...noted,
         enabled: [...new Set([...enabled, ...more])],
@@ -155,10 +155,10 @@ export const services: Step<ServicesMemo> = {
       });
       if (unused.length > 0) await stopServer(unused, Deadline.in(limitMs));
     }
-    if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(roleState))));
+    if (keeps) await saveOriginalFiles(generatedFiles(context.relayed?.site ?? (await readSavedSite(savedState))));
     if (!isActiveHere(context) && !needsActivation(context)) await stopServices(context.database);
     // Do this now and at each boot, because reloading systemd would slow down a takeover.
-    await takeOverUnits(roleOwnedUnits(), Deadline.in(limitMs));
+    await takeOverUnits(unitsToManage(), Deadline.in(limitMs));
     await updateOwnedUnits(Deadline.in(limitMs));
     const dhcp = await dhcpToRestart(context);
     if (dhcp) await restartUnit(dhcp, Deadline.in(limitMs));
@@ -169,7 +169,7 @@ export const services: Step<ServicesMemo> = {
 
   async undo({ memo: { enabled, running, owned = [], keeps, withdraws } }) {
     if (withdraws) await restoreExports();
-    const added = ownedUnitsNow().filter((unit) => !owned.includes(unit));
+    const added = clusterManagedUnits().filter((unit) => !owned.includes(unit));
     await releaseUnits(added, Deadline.in(limitMs));
     if (keeps) {
       await restoreOriginalFiles();
@@ -195,7 +195,7 @@ async function applyExports(): Promise<void> {
 
 async function restoreExports(): Promise<void> {
   await cancelNotifications(Deadline.in(limitMs));
-  if (!hasExportsMark()) return;
+  if (!editedExports()) return;
   await restoreOwnExports();
   await applyExports();
 }
@@ -211,7 +211,7 @@ async function dhcpToRestart(context: SetupContext): Promise<string | undefined>
  * files.
  */
 function needsConfigBackup({ set }: SetupContext): boolean {
-  return !hasOriginalFiles() && localSet() !== set;
+  return !hasOriginalFiles() && localSetId() !== set;
 }
 
 /** Returns the running services that the cluster does not control. On the first node, other steps stop them. */
@@ -235,7 +235,7 @@ export const restoreLocalConfig: RemovalStep = {
 
   async check({ takesData }) {
     if (takesData) return StepPlan.unneeded('xCAT stays on this node and keeps its configuration');
-    const exports = hasExportsMark() ? ["this node's own NFS exports"] : [];
+    const exports = editedExports() ? ["this node's own NFS exports"] : [];
     if (!hasOriginalFiles() && exports.length === 0) return StepPlan.unneeded('the set-up made no backup of them');
     const changed = [...changedSinceSaved(), ...exports];
     return changed.length === 0
@@ -274,19 +274,19 @@ export const keepServicesRunning: RemovalStep = {
   async run(work) {
     const { context, say, warn } = work;
     const deadline = Deadline.in(renewMs);
-    const roleState = roleStateIn(context.directory, deadline);
+    const savedState = savedStateIn(context.directory, deadline);
     const log: Log = { ...noLog, warning: warn };
     const tryOrWarn = <T>(what: string, done: Promise<T>) =>
       done.catch((error: unknown) => void warn(`${what}: ${messageOf(error)}`));
     // In reverse, so that a slow makehosts cannot use up the time of the others.
-    for (const { what, makePermanent } of [...roleFiles].reverse())
-      if (makePermanent) for (const line of (await tryOrWarn(what, makePermanent(roleState, log))) ?? []) say(line);
-    const exported = makeExportsPermanent(placesOf(context), roleState).then(restoreExports).then(applyExports);
+    for (const { what, makePermanent } of [...savedFiles].reverse())
+      if (makePermanent) for (const line of (await tryOrWarn(what, makePermanent(savedState, log))) ?? []) say(line);
+    const exported = makeExportsPermanent(placesOf(context), savedState).then(restoreExports).then(applyExports);
     await tryOrWarn('NFS exports', exported);
     const site = await readSite(deadline);
     const told = savedProgress(context.set)?.services;
-    const asked = { names: (told ?? serviceNames).filter(isIndependent), areRequired: false };
-    const chosen = await chooseServices(asked, roleState, deadline);
+    const asked = { names: (told ?? serviceNames).filter(needsOwnPackage), areRequired: false };
+    const chosen = await chooseServices(asked, savedState, deadline);
     for (const service of withChosenDhcp(chosen, site, log).filter(isNonXcatd)) {
       if (told === undefined && !ranBefore(service, context)) continue;
       await tryOrWarn(`${service.name} may not be fully configured`, startStandalone(service, site, work, deadline));
@@ -296,10 +296,10 @@ export const keepServicesRunning: RemovalStep = {
 
 /** The settings that will still name a virtual address. They can be read only while the shared data is attached. */
 async function remainingMentions(context: RemovalContext): Promise<string[]> {
-  if (!attachedSet()) return [];
-  const site = await readSavedSite(roleStateIn(context.directory, Deadline.in(limitMs)));
-  const addressing = await ownAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
-  return addressing ? runningConfigurations(site).flatMap((one) => mentionsPlan(one, addressing.exchange)) : [];
+  if (!usedDataSet()) return [];
+  const site = await readSavedSite(savedStateIn(context.directory, Deadline.in(limitMs)));
+  const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
+  return addressing ? runningConfigurations(site).flatMap((one) => hostMentionLines(one, addressing.exchange)) : [];
 }
 
 /**
@@ -355,12 +355,12 @@ function runs(unit: string): boolean {
   return unit === nfs.units()[0] ? listeningPorts().has('tcp', nfsPort) : unitProcesses(unit).length > 0;
 }
 
-/** Returns `unitsBefore` without the `withheld` units, which would serve old data in competition with the services that xCAT keeps. */
+/** Returns `originalUnitStates` without the `withheld` units, which would serve old data in competition with the services that xCAT keeps. */
 function unitsToRestore(
   context: RemovalContext,
 ): Record<'enabled' | 'running' | 'idle' | 'withheld', readonly string[]> {
-  const { enabled, running, idle } = unitsBefore(context);
-  const site = pastChanges(context.journal);
+  const { enabled, running, idle } = originalUnitStates(context);
+  const site = journaledUnitChanges(context.journal);
   const superseded = isSuperseded(context) ? [...unitsOf('dhcpd'), ...site.enabled, ...site.running] : [];
   const competing = [...superseded, ...staleConsoleServers(context)];
   const withheld = [...new Set([...enabled, ...running])].filter((unit) => competing.includes(unit));
@@ -379,11 +379,13 @@ function staleConsoleServers({ takesData }: RemovalContext): string[] {
  * Returns the units to enable, start and stop after a removal. The running ones were recorded by the step "data" on the first node, and by
  * the step "services" on the others.
  */
-export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo, 'owned' | 'keeps' | 'withdraws'>> {
+export function originalUnitStates(
+  context: RemovalContext,
+): Required<Omit<ServicesMemo, 'owned' | 'keeps' | 'withdraws'>> {
   const { journal, set, takesData } = context;
   const services = journal.pastMemo<ServicesMemo>('services');
-  const running = new Set([...(journal.pastMemo<DataMemo>('data')?.running ?? []), ...(services?.running ?? [])]);
-  for (const unit of startedForOldSetup(context)) running.delete(unit);
+  const running = new Set([...(journal.pastMemo<DataUndo>('data')?.running ?? []), ...(services?.running ?? [])]);
+  for (const unit of unitsLeftByOldSetup(context)) running.delete(unit);
   const enabled = new Set(services?.enabled);
   // xCAT stays on this node, with a database server that may never have started at boot here.
   if (takesData && (enabled.has(xcatdUnit) || savedProgress(set)?.services !== undefined)) {
@@ -403,7 +405,7 @@ export function unitsBefore(context: RemovalContext): Required<Omit<ServicesMemo
  * are reconfigured.
  */
 function ranBefore({ name, units }: ServiceInstance, context: RemovalContext): boolean {
-  const { enabled, running } = unitsBefore(context);
+  const { enabled, running } = originalUnitStates(context);
   return (
     catalogue[name].generator !== undefined && units.some((unit) => enabled.includes(unit) || running.includes(unit))
   );
@@ -427,7 +429,7 @@ async function startStandalone(
   }
   const isDns = service.name === 'named';
   if (isDns) await correctDnsConfiguration(site, deadline);
-  const addressing = await ownAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
+  const addressing = await localHostAddressing(context, { site: [{ key: 'domain', value: site.domain ?? '' }] });
   if (addressing) await readdressUnit(main, site, addressing.exchange, deadline);
   const basis = configuration?.state === 'unused' ? 'madeAnew' : 'asItIs';
   const running = await startService(service, site, basis, { deadline, log: noLog, retries: 1, retryDelayMs: 0 });
@@ -439,6 +441,6 @@ async function startStandalone(
 
 /** What could start the units of xcat-services and xcat-db outside the cluster, one sentence each. */
 async function managedUnitProblems({ database, units: all }: SetupContext): Promise<Finding[]> {
-  const { managed } = await starterFacts(database, all, Deadline.in(limitMs));
-  return managed.flatMap(managedUnitStarters);
+  const { managed } = await activatorFacts(database, all, Deadline.in(limitMs));
+  return managed.flatMap(managedActivatorFindings);
 }

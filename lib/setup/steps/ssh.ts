@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { roleStateIn } from '../../role-state/role-state';
+import { savedStateIn } from '../../role-state/role-state';
 import { isActiveHere } from '../../runner/membership';
 import { plannedAddresses, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import {
@@ -61,7 +61,7 @@ export const ssh: Step<SshMemo> = {
     await note(memo ?? { isNew: !existsSync(sshDirectory), savedIn: saved ? undefined : context.directory });
     try {
       const keys = saved ?? (await ownHostKeys(deadline));
-      if (!saved) await saveHostKeys(keys, roleStateIn(context.directory, deadline));
+      if (!saved) await saveHostKeys(keys, savedStateIn(context.directory, deadline));
       await installSsh(sshFiles(keys, addressesOf(context)), deadline);
     } catch (error) {
       warn(`ssh to ${context.address.ip} still gets this node's own host key: ${messageOf(error)}`);
@@ -71,7 +71,7 @@ export const ssh: Step<SshMemo> = {
   async undo({ memo: { isNew, savedIn } }) {
     const deadline = Deadline.in(limitMs);
     if (isNew) await uninstallSsh(deadline);
-    if (savedIn !== undefined) await saveHostKeys(undefined, roleStateIn(savedIn, deadline));
+    if (savedIn !== undefined) await saveHostKeys(undefined, savedStateIn(savedIn, deadline));
   },
 };
 
@@ -85,7 +85,7 @@ function postponed({ address }: SetupContext, why: string): StepPlan {
 /** A new data set does not inherit the keys of a former one in the same directory. */
 async function keysOfSet({ mode, directory, relayed }: SetupContext): Promise<HostKeys | undefined> {
   if (relayed) return relayed.hostKeys;
-  return mode === 'create' ? undefined : savedHostKeys(roleStateIn(directory, Deadline.in(limitMs)));
+  return mode === 'create' ? undefined : savedHostKeys(savedStateIn(directory, Deadline.in(limitMs)));
 }
 
 function addressesOf(context: SetupContext): string[] {
@@ -103,7 +103,7 @@ export const removeSsh: RemovalStep = {
 
   async run({ context: { takesData, manifest, directory } }) {
     const deadline = Deadline.in(limitMs);
-    if (takesData && manifest) await saveHostKeys(undefined, roleStateIn(directory, deadline));
+    if (takesData && manifest) await saveHostKeys(undefined, savedStateIn(directory, deadline));
     await uninstallSsh(deadline);
   },
 };

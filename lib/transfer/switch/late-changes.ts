@@ -1,9 +1,9 @@
 import { lstatSync, mkdirSync, rmdirSync, type Stats, statSync, unlinkSync } from 'node:fs';
-import { freeName, parentsOf } from '../../host/files/paths';
-import { type Tree, visibleTree } from '../../host/storage/local-tree';
+import { parentsOf, unusedPath } from '../../host/files/paths';
+import { type FileTree, fileTreeAt } from '../../host/storage/local-tree';
 import { attempt } from '../../ocf/failure';
-import { isListed, listingFiles } from '../../xcat/records/listings';
-import { copyNames, flushStorage } from '../copy';
+import { hasListing, listingFiles } from '../../xcat/records/listings';
+import { copyEntries, flushStorage } from '../copy';
 import { type Changes, type Entry, entriesText, pathOf, withChanges } from './listing';
 
 // A program that opens a file only for a moment, such as a cron job, cannot be waited for. What it has changed on the side that a switch
@@ -22,13 +22,13 @@ export interface Merge {
 }
 
 /** A merge into this node's own content of a path. */
-export function intoLocal(path: string, warn: Merge['warn']): Merge {
-  return { path, target: path, keepIn: freeName(`${path}.xcatha-kept`), warn };
+export function localMergeTarget(path: string, warn: Merge['warn']): Merge {
+  return { path, target: path, keepIn: unusedPath(`${path}.xcatha-kept`), warn };
 }
 
 /** Repeats in the target what has changed in `tree` since `side` was listed, if it was. @throws Failure as runOk; system errors. */
-export async function mergeLateChanges(side: string, tree: Tree, merge: Merge): Promise<void> {
-  if (!isListed(side)) return;
+export async function mergeNewChanges(side: string, tree: FileTree, merge: Merge): Promise<void> {
+  if (!hasListing(side)) return;
   await withChanges(side, tree, async (changes, accept) => {
     if (changes.before.length + changes.now.length === 0) return;
     removeOldNames(changes, merge);
@@ -59,7 +59,7 @@ function removeOldNames({ before, now }: Changes, { path, target, warn }: Merge)
   if (staying.length > 0) warn(`deleted during the switch, but still there: ${entriesText(path, staying)}`);
 }
 
-async function copyChanged({ before, now }: Changes, tree: Tree, merge: Merge, listedMs: number): Promise<void> {
+async function copyChanged({ before, now }: Changes, tree: FileTree, merge: Merge, listedMs: number): Promise<void> {
   const { path, target, keepIn, isOutdated, warn } = merge;
   const former = byName(before);
   // A chmod sets the ctime too, so that dates an edit only if the file was put there with an old mtime.
@@ -82,13 +82,13 @@ async function copyChanged({ before, now }: Changes, tree: Tree, merge: Merge, l
   const conflicts = [...replacing, ...rejected];
   if (conflicts.length > 0) {
     mkdirSync(keepIn, { recursive: true, mode: 0o700 });
-    await copyNames(visibleTree(target), names(replacing), keepIn);
-    await copyNames(tree, names(rejected), keepIn);
+    await copyEntries(fileTreeAt(target), names(replacing), keepIn);
+    await copyEntries(tree, names(rejected), keepIn);
     warn(
       `changed both before and after the switch: ${entriesText(path, conflicts)}; the other version is kept in ${keepIn}`,
     );
   }
-  await copyNames(tree, names([...copied, ...replacing]), target);
+  await copyEntries(tree, names([...copied, ...replacing]), target);
 }
 
 function byName(entries: readonly Entry[]): Map<string, Entry> {

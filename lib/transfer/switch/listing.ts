@@ -1,15 +1,15 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { sampleText } from '../../findings/finding';
-import { pruning } from '../../host/files/find';
+import { pruneArguments } from '../../host/files/find';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { failureText, runOk } from '../../host/programs/run';
-import type { Attachment } from '../../host/storage/attachment';
-import { runIn, type Tree } from '../../host/storage/local-tree';
+import type { SharedPath } from '../../host/storage/attachment';
+import { type FileTree, runInTree } from '../../host/storage/local-tree';
 import { Failure } from '../../ocf/failure';
-import { isListed, listingFiles } from '../../xcat/records/listings';
-import { walkMs } from '../changed-files';
+import { hasListing, listingFiles } from '../../xcat/records/listings';
+import { walkTimeoutMs } from '../changed-files';
 
 // Two listings of a tree show what has changed in it. Times alone do not: a file keeps them when a directory above it is renamed.
 
@@ -28,7 +28,7 @@ export interface Entry {
 export type Changes = Readonly<Record<'before' | 'now', readonly Entry[]>>;
 
 /** Records the present state of a side, replacing any earlier listing. @throws Failure as runOk; system errors. */
-export function recordListing(side: string, tree: Tree): Promise<void> {
+export function recordListing(side: string, tree: FileTree): Promise<void> {
   return withNewListing(side, tree, (listing) => keep(listing, side));
 }
 
@@ -38,7 +38,7 @@ export function recordListing(side: string, tree: Tree): Promise<void> {
  */
 export function withChanges<T>(
   side: string,
-  tree: Tree,
+  tree: FileTree,
   work: (changes: Changes, accept: () => Promise<void>) => Promise<T>,
 ): Promise<T> {
   const files = listingFiles(side);
@@ -48,7 +48,7 @@ export function withChanges<T>(
   return withNewListing(side, tree, async (listing) => {
     const only = async (columns: string) => {
       const outputFile = listing + columns;
-      await runOk('comm', ['-z', columns, files.entries, listing], { outputFile, timeoutMs: walkMs });
+      await runOk('comm', ['-z', columns, files.entries, listing], { outputFile, timeoutMs: walkTimeoutMs });
       const entries = readFileSync(outputFile, 'latin1').split('\0').slice(0, -1).map(parseEntry);
       return entries.filter(counts);
     };
@@ -57,8 +57,8 @@ export function withChanges<T>(
 }
 
 /** Marks files that the set-up itself rewrites in the shared copy, so that a rollback does not copy them back. Throws system errors. */
-export function ignoreInCopies(attachments: readonly Attachment[], files: readonly string[]): void {
-  for (const { path, source } of attachments.filter((one) => isListed(one.source))) {
+export function excludeFromRollback(attachments: readonly SharedPath[], files: readonly string[]): void {
+  for (const { path, source } of attachments.filter((one) => hasListing(one.source))) {
     const names = [path, source].flatMap((top) =>
       files.flatMap((file) => (isBelow(file, [top]) ? `${file.slice(top.length) || '/'}\0` : [])),
     );
@@ -75,17 +75,17 @@ export function pathOf(top: string, name: string): Buffer {
   return Buffer.concat([Buffer.from(top), Buffer.from(name === '/' ? '' : name, 'latin1')]);
 }
 
-async function withNewListing<T>(side: string, tree: Tree, work: (listing: string) => Promise<T>): Promise<T> {
+async function withNewListing<T>(side: string, tree: FileTree, work: (listing: string) => Promise<T>): Promise<T> {
   const { directory } = listingFiles(side);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const scratch = mkdtempSync(join(directory, 'new-'));
   const listing = join(scratch, 'entries');
   try {
-    const found = await runIn(tree, 'find', findArguments(tree), { outputFile: listing, timeoutMs: walkMs });
+    const found = await runInTree(tree, 'find', findArguments(tree), { outputFile: listing, timeoutMs: walkTimeoutMs });
     const haveVanished = found.stderr.split('\n').every((line) => line.endsWith('No such file or directory'));
     if (found.code !== 0 && !haveVanished) throw new Failure('command-failed', failureText(found));
     const words = ['-z', '--buffer-size=16M', `--temporary-directory=${scratch}`, `--output=${listing}`, listing];
-    await runOk('sort', words, { timeoutMs: walkMs });
+    await runOk('sort', words, { timeoutMs: walkTimeoutMs });
     return await work(listing);
   } finally {
     rmSync(scratch, { recursive: true, force: true });
@@ -95,13 +95,13 @@ async function withNewListing<T>(side: string, tree: Tree, work: (listing: strin
 /** A listing that a power cut has truncated would show old files as new. */
 async function keep(listing: string, side: string): Promise<void> {
   const { entries, report } = listingFiles(side);
-  await runOk('sync', [listing], { timeoutMs: walkMs });
+  await runOk('sync', [listing], { timeoutMs: walkTimeoutMs });
   renameSync(listing, entries);
   rmSync(report, { force: true });
 }
 
-function findArguments({ path, mounts }: Tree): string[] {
-  const pruned = pruning(mounts.filter(({ isOwnDisk }) => !isOwnDisk).map(({ name }) => path + name));
+function findArguments({ path, mounts }: FileTree): string[] {
+  const pruned = pruneArguments(mounts.filter(({ isOwnDisk }) => !isOwnDisk).map(({ name }) => path + name));
   // A directory's size and times only reflect its entries.
   const directory = ['-type', 'd', '-printf', 'd:%m:%U:%G %i 0 0 0 /%P\\0'];
   return ['-H', path, ...pruned, ...directory, '-o', '-printf', '%y %i %s %T@ %C@ /%P\\0'];

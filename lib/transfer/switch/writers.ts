@@ -1,6 +1,6 @@
 import { sampleText } from '../../findings/finding';
 import { loggerUnits } from '../../host/programs/loggers';
-import { callers, type Writer, writersOf } from '../../host/programs/writers';
+import { callerPids, type Writer, writersOf } from '../../host/programs/writers';
 import { bootUnits, runningServices } from '../../local-services';
 import { Deadline, pollUntil } from '../../ocf/deadline';
 import type { SetupContext, StepIo } from '../../runner/step';
@@ -9,25 +9,25 @@ import type { SetupContext, StepIo } from '../../runner/step';
 // side that is no longer used. The plan refuses such a process, and the run waits for one that has come since.
 
 /** How long to wait: for a plan, while services are stopped, while they run, and before giving up a finished first copy. */
-export const patienceMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
+export const writerWaitMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
 
-export type Services = Pick<SetupContext, 'units' | 'database'>;
-export type WaitIo = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
+export type UnitsAndDatabase = Pick<SetupContext, 'units' | 'database'>;
+export type Progress = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
 
 /** The writers in these paths. The shell that has started this command cannot leave while we wait, so it does not count. */
-export function otherWriters(paths: readonly string[]): Writer[] {
-  const own = callers();
+export function listWriters(paths: readonly string[]): Writer[] {
+  const own = callerPids();
   return writersOf(paths).filter(({ pid, link }) => !(link === 'cwd' && own.has(pid)));
 }
 
 /** Those of them that xcatha-setup does not stop by itself. xcatd and its TFTP server may have been started without systemd. */
-export function foreignWriters(paths: readonly string[], { units, database }: Services): Writer[] {
+export function unmanagedWriters(paths: readonly string[], { units, database }: UnitsAndDatabase): Writer[] {
   const own = [...units.map(({ name }) => name), ...loggerUnits, ...bootUnits(database), ...runningServices(database)];
-  return otherWriters(paths).filter(({ program, unit = '' }) => !own.includes(unit) && !/^xcatd|tftpd/.test(program));
+  return listWriters(paths).filter(({ program, unit = '' }) => !own.includes(unit) && !/^xcatd|tftpd/.test(program));
 }
 
 /** Waits until `find` returns no writer, and names them meanwhile. Returns those that stay. */
-export async function awaitWriters(find: () => Writer[], limitMs: number, io?: WaitIo): Promise<Writer[]> {
+export async function awaitWriters(find: () => Writer[], limitMs: number, io?: Progress): Promise<Writer[]> {
   const isOver = (writers: Writer[]) => {
     if (writers.length === 0 || io?.stop?.aborted) return true;
     io?.progress(`waiting up to ${limitMs / 1000} s: ${writersText(writers)}`);
@@ -37,7 +37,7 @@ export async function awaitWriters(find: () => Writer[], limitMs: number, io?: W
 }
 
 /** @throws Error that names the writers that stay. */
-export async function requireNoWriters(find: () => Writer[], limitMs: number, io: WaitIo): Promise<void> {
+export async function requireNoWriters(find: () => Writer[], limitMs: number, io: Progress): Promise<void> {
   const writers = await awaitWriters(find, limitMs, io);
   if (writers.length > 0) throw new Error(refusalText(writers));
 }
@@ -45,10 +45,10 @@ export async function requireNoWriters(find: () => Writer[], limitMs: number, io
 /** The problem for a plan, if foreign writers stay in these paths. */
 export async function writerProblems(
   paths: readonly string[],
-  services: Services,
-  find = foreignWriters,
+  services: UnitsAndDatabase,
+  find = unmanagedWriters,
 ): Promise<string[]> {
-  const writers = await awaitWriters(() => find(paths, services), patienceMs.plan);
+  const writers = await awaitWriters(() => find(paths, services), writerWaitMs.plan);
   return writers.length > 0 ? [refusalText(writers)] : [];
 }
 

@@ -2,14 +2,14 @@ import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { realPath } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
-import { notAsPackaged } from '../../host/packages';
+import { modifiedOrUnownedFiles } from '../../host/packages';
 import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { bootFilePaths } from '../references/boot-files';
 import { replaceServersInText, type ServerReplacements } from '../references/replace-servers';
 import type { TableRows } from '../references/rows';
 import { reproducibleFiles } from './images';
-import { namedFiles } from './includes';
+import { referencedFiles } from './includes';
 import { siteDirectories } from './table-files';
 
 // The site's own scripts and configuration files that name a single host. They are reported, not changed.
@@ -38,7 +38,7 @@ export async function hostMentions(
   ];
   const { install, tftp } = siteDirectories(tables);
   const scripts = real([join(install, 'postscripts'), join(install, 'prescripts')]);
-  const named = namedFiles(tables, skipped).files.filter(({ kind }) => kind !== 'packages');
+  const named = referencedFiles(tables, skipped).files.filter(({ kind }) => kind !== 'packages');
   const sources = real(named.flatMap(({ path, kind }) => (kind === 'source' ? path : [])));
   const inputs = real(named.map(({ path }) => path)).filter((path) => statsOf(path)?.isFile());
   const places = [...scripts, ...inputs, ...real([join(install, 'custom'), tftp]), ...sources];
@@ -60,7 +60,7 @@ export async function hostMentions(
 
   // xCAT's scripts have example addresses.
   const inScripts = found.filter((path) => isBelow(path, scripts));
-  const own = await notAsPackaged(inScripts, Deadline.in(packagesMs));
+  const own = await modifiedOrUnownedFiles(inScripts, Deadline.in(packagesMs));
   return { files: [...own, ...found.filter((path) => !isBelow(path, scripts))].sort(), unsearched };
 }
 

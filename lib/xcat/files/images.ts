@@ -1,16 +1,16 @@
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { isSkipped } from '../../host/files/path-lookup';
+import { leadsIntoAny } from '../../host/files/path-lookup';
 import { readAtMost } from '../../host/files/text-file';
 import { attempt } from '../../ocf/failure';
 import type { Row } from '../client';
 import { pathsIn } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
-import { foreignMounts, siteDirectories } from './table-files';
+import { siteDirectories, unrelatedMounts } from './table-files';
 
 // The large files that xCAT's commands can regenerate.
 
-export interface Reproducible {
+export interface RebuildablePath {
   readonly path: string;
   /** What it is, and which command makes it. */
   readonly reason: string;
@@ -38,10 +38,10 @@ function imageDirectory({ rootimgdir, osvers = '', osarch = '', profile = '' }: 
 }
 
 /** Media and generated images, whether they exist or not. genimage cannot make an image that has no package list. */
-export function reproducibleFiles(tables: TableRows): Reproducible[] {
+export function reproducibleFiles(tables: TableRows): RebuildablePath[] {
   const { install, tftp } = siteDirectories(tables);
   const media = (path: string) => ({ path: resolve(path), reason: 'installation media (copycds)' });
-  const ofImage = (image: Row): Reproducible[] => {
+  const ofImage = (image: Row): RebuildablePath[] => {
     const { imagename = '', osvers, osarch, pkgdir = '', pkglist, provmethod } = image;
     const [base] = pathsIn('pkgdir', pkgdir);
     const ofMedia = base && osvers && osarch && resolve(base) === join(install, osvers, osarch) ? [media(base)] : [];
@@ -81,13 +81,13 @@ export interface UnfinishedImage {
 /** The images whose packimage was cut off, or is still running. Network storage other than the shared `directory` is skipped. */
 export function unfinishedImages(tables: TableRows, directory: string): UnfinishedImage[] {
   const { install } = siteDirectories(tables);
-  const skipped = foreignMounts(directory);
+  const skipped = unrelatedMounts(directory);
   return linuxImages(tables)
     .filter(isDiskless)
     .flatMap((image) =>
       packed.map((file) => ({ name: image.imagename ?? '', path: join(imageDirectory(image, install), file) })),
     )
-    .filter(({ path }) => !isSkipped(path, skipped) && attempt(() => isUnfinished(path)));
+    .filter(({ path }) => !leadsIntoAny(path, skipped) && attempt(() => isUnfinished(path)));
 }
 
 /** packimage makes an archive readable only when it is complete, and mksquashfs writes its superblock last. */

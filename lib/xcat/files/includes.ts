@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname, extname, join, resolve } from 'node:path';
-import { requireDepth } from '../../host/files/config-files';
+import { checkIncludeDepth } from '../../host/files/config-files';
 import { expandGlob, realPath } from '../../host/files/path-lookup';
 import { decodeText, readSmallFile, textLines } from '../../host/files/text-file';
 import { attempt, messageOf } from '../../ocf/failure';
@@ -8,7 +8,7 @@ import type { Row } from '../client';
 import type { TableRows } from '../references/rows';
 import { siteValues } from '../references/rows';
 import { synclistSources, withVariables } from './synclist';
-import { type FileKind, type NamedFile, siteDirectories, tableFiles } from './table-files';
+import { type FileKind, siteDirectories, tableFiles, type UsedFile } from './table-files';
 
 /** For a node without an image, xCAT looks for these below /install/custom by the name of the node's profile. */
 const defaultKinds: Readonly<Record<string, FileKind>> = {
@@ -22,18 +22,18 @@ const defaultKinds: Readonly<Record<string, FileKind>> = {
  * All files that xCAT needs: those in the tables, what they include, and the sources of synclists. Nothing in `skipped` is read.
  * `unread` says which lists could not be followed, and why.
  */
-export function namedFiles(
+export function referencedFiles(
   tables: TableRows,
   skipped: readonly string[],
-): { readonly files: NamedFile[]; readonly unread: string[] } {
+): { readonly files: UsedFile[]; readonly unread: string[] } {
   const { install } = siteDirectories(tables);
   const site = { ...siteValues(tables), installdir: install };
-  const files: NamedFile[] = [];
+  const files: UsedFile[] = [];
   const unread = new Set<string>();
   const followed = new Set<string>();
 
   /** At any depth, a relative include is below the directory `base` of the outermost file. */
-  const add = (file: NamedFile, base: string, depth = 0): void => {
+  const add = (file: UsedFile, base: string, depth = 0): void => {
     files.push(file);
     const { path, kind, environment = '' } = file;
     const key = [path, kind, base, environment, file.isRequired].join('\0');
@@ -41,7 +41,7 @@ export function namedFiles(
     followed.add(key);
     let text: string;
     try {
-      requireDepth(path, depth);
+      checkIncludeDepth(path, depth);
       text = decodeText(readSmallFile(path).bytes);
     } catch (error) {
       unread.add(messageOf(error));
@@ -66,7 +66,7 @@ export function namedFiles(
   const defaults = ['install', 'netboot']
     .flatMap((method) => expandGlob(join(install, 'custom', method, '*/*'), skipped))
     .map(
-      (path): NamedFile => ({ path, namedBy: path, kind: defaultKinds[extname(path)] ?? 'plain', isRequired: false }),
+      (path): UsedFile => ({ path, namedBy: path, kind: defaultKinds[extname(path)] ?? 'plain', isRequired: false }),
     );
   for (const file of [...tableFiles(tables), ...defaults]) add(file, dirname(file.path));
   return { files, unread: [...unread] };

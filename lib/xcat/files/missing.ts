@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { join, normalize } from 'node:path';
-import { isSkipped } from '../../host/files/path-lookup';
+import { leadsIntoAny } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { failureCause, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
-import { matchReader, scriptPlaces } from '../references/boot-files';
+import { bootScriptDirs, grepOutputParser } from '../references/boot-files';
 import type { TableRows } from '../references/rows';
 import { kernelsInUse } from './images';
-import { namedFiles } from './includes';
+import { referencedFiles } from './includes';
 import type { SiteDirectories } from './table-files';
-import { foreignMounts, siteDirectories } from './table-files';
+import { siteDirectories, unrelatedMounts } from './table-files';
 
 /** A needed file, with the first table, list or boot file that names it, and the number of references. */
 export interface MissingFile {
@@ -28,8 +28,8 @@ export async function missingFiles(tables: TableRows, directory: string, deadlin
 
 /** Returns the files that tables, lists and boot files need. Network storage is skipped. @throws Error. */
 export async function neededFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<MissingFile[]> {
-  const skipped = foreignMounts(directory);
-  const required = namedFiles(tables, skipped).files.filter(({ isRequired }) => isRequired);
+  const skipped = unrelatedMounts(directory);
+  const required = referencedFiles(tables, skipped).files.filter(({ isRequired }) => isRequired);
   const references = [
     ...[...required, ...kernelsInUse(tables)].map(({ path, namedBy }) => ({ path, namedBy, count: 1 })),
     ...(await bootTargets(siteDirectories(tables), deadline)),
@@ -39,7 +39,7 @@ export async function neededFiles(tables: TableRows, directory: string, deadline
     const first = byPath.get(reference.path);
     byPath.set(reference.path, first ? { ...first, count: first.count + reference.count } : reference);
   }
-  return [...byPath.values()].filter(({ path }) => !isSkipped(path, skipped));
+  return [...byPath.values()].filter(({ path }) => !leadsIntoAny(path, skipped));
 }
 
 const mostLines = 100;
@@ -57,10 +57,10 @@ const loading = String.raw`^\s*(kernel|linux(efi|16)?|initrd(efi|16)?|imgfetch(\
 
 /** Returns the files that the boot files load from the management node, each with the alphabetically first of those. @throws Error. */
 async function bootTargets(directories: SiteDirectories, deadline: Deadline): Promise<MissingFile[]> {
-  const places = scriptPlaces.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
+  const places = bootScriptDirs.map((place) => join(directories.tftp, place)).filter((place) => existsSync(place));
   if (places.length === 0) return [];
   const targets = new Map<string, MissingFile>();
-  const onOutput = matchReader((file, name) => {
+  const onOutput = grepOutputParser((file, name) => {
     const path = servedPath(name, directories);
     if (path === undefined) return;
     const { namedBy = file, count = 0 } = targets.get(path) ?? {};

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
-import { isNetworkMount, type Mount, mountOf, pathBehindLinks, readMounts } from '../../host/storage/mounts';
+import { isNetworkMount, type Mount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
 import { isPseudo } from '../../host/storage/submounts';
 import { type Row, siteOf } from '../client';
 import { pathsIn } from '../data-paths';
@@ -15,7 +15,7 @@ import { withVariables } from './synclist';
  */
 export type FileKind = 'plain' | 'list' | 'template' | 'synclist' | 'source' | 'packages';
 
-export interface NamedFile {
+export interface UsedFile {
   readonly path: string;
   /** For messages: `linuximage.pkglist of compute`. */
   readonly namedBy: string;
@@ -97,10 +97,10 @@ export function siteDirectories(tables: TableRows): SiteDirectories {
 }
 
 /** The paths in the tables. Those of disabled rows are not required. Of the rows that have the same value, only the first is named. */
-export function tableFiles(tables: TableRows): NamedFile[] {
+export function tableFiles(tables: TableRows): UsedFile[] {
   const { install } = siteDirectories(tables);
   const environments = new Map(tables.osimage?.map(({ imagename, environvar }) => [imagename, environvar]));
-  const files = new Map<string, NamedFile[]>();
+  const files = new Map<string, UsedFile[]>();
   for (const [table, ofTable] of Object.entries(columns)) {
     const enabled = new Set(table === 'site' ? [siteValues(tables)] : enabledRows(tables, table));
     for (const row of table === 'site' ? enabled : (tables[table] ?? [])) {
@@ -110,7 +110,7 @@ export function tableFiles(tables: TableRows): NamedFile[] {
         const value = withVariables(row[name] ?? '', environment);
         const key = [table, name, value, row.imagename, enabled.has(row)].join('\0');
         if (value === '' || files.has(key)) continue;
-        const named = (path: string): NamedFile => ({
+        const named = (path: string): UsedFile => ({
           ...{ path: resolve(install, path), namedBy: `${table}.${name}${owner}`, kind, environment },
           isRequired: !isOptional && enabled.has(row) && !path.includes('$'),
         });
@@ -125,8 +125,8 @@ export function tableFiles(tables: TableRows): NamedFile[] {
  * The mount points whose files belong neither to this host nor to the shared storage: network storage, which may hang, mounted media,
  * and pseudo file systems.
  */
-export function foreignMounts(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
-  const real = pathBehindLinks(mounts, directory);
+export function unrelatedMounts(directory: string, mounts: readonly Mount[] = readMounts()): string[] {
+  const real = resolveSymlinks(mounts, directory);
   const device = mountOf(mounts, real)?.device;
   return mounts
     .filter((mount) => isNetworkMount(mount) || isPseudo(mount) || ['autofs', 'iso9660', 'udf'].includes(mount.type))

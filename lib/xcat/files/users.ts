@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { localAccounts } from '../../host/accounts';
-import { isSkipped } from '../../host/files/path-lookup';
+import { leadsIntoAny } from '../../host/files/path-lookup';
 import { run } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -39,7 +39,7 @@ export async function credentialHomes(
   const users = new Set([...named, ...Object.keys(localAccounts().users)]);
   const homes = [...(await homesOf([...users], warn))].filter(([user, home]) => {
     const credentials = join(home, '.xcat');
-    return home !== '/root' && (isSkipped(credentials, foreign) ? named.includes(user) : existsSync(credentials));
+    return home !== '/root' && (leadsIntoAny(credentials, foreign) ? named.includes(user) : existsSync(credentials));
   });
   return Object.fromEntries(homes);
 }

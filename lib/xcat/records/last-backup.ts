@@ -1,4 +1,4 @@
-import { withFields } from '../../host/files/json';
+import { ifValid } from '../../host/files/json';
 import { type JsonRecord, jsonRecord } from './json-record';
 
 /** The last backup that `xcatha-setup backup` has completed, on either node. */
@@ -11,6 +11,6 @@ export interface LastBackup {
 
 export function lastBackupFile(directory: string): JsonRecord<LastBackup> {
   return jsonRecord(directory, 'last-backup.json', (value) =>
-    withFields<LastBackup>(value, { created: 'string', node: 'string', path: 'string' }),
+    ifValid<LastBackup>(value, { created: 'string', node: 'string', path: 'string' }),
   );
 }

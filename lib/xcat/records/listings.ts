@@ -1,6 +1,6 @@
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn, readLocalFile } from '../../host/files/local-file';
+import { listDir, readLocalFile } from '../../host/files/local-file';
 import { attempt } from '../../ocf/failure';
 import { listingsDirectory } from '../layout';
 
@@ -17,21 +17,21 @@ export function listingFiles(side: string): Record<'directory' | 'entries' | 'ig
   };
 }
 
-export function isListed(side: string): boolean {
+export function hasListing(side: string): boolean {
   return existsSync(listingFiles(side).entries);
 }
 
-export function listedSides(): string[] {
-  return (attempt(() => namesIn(listingsDirectory)) ?? []).map(decodeURIComponent);
+export function pathsWithListing(): string[] {
+  return (attempt(() => listDir(listingsDirectory)) ?? []).map(decodeURIComponent);
 }
 
 /** Names the files that were written to the local side of a path and are not in the shared data, once they have been found. */
-export function uncollectedFiles(path: string): string | undefined {
+export function unmergedFilesText(path: string): string | undefined {
   return attempt(() => readLocalFile(listingFiles(path).report));
 }
 
 /** Throws system errors. */
-export function forgetListings(sides: readonly string[] = listedSides()): void {
+export function forgetListings(sides: readonly string[] = pathsWithListing()): void {
   for (const side of sides) rmSync(listingFiles(side).directory, { recursive: true, force: true });
   attempt(() => rmdirSync(listingsDirectory));
 }

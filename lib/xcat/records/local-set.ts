@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { putFile, removeFile } from '../../host/files/atomic-file';
-import { jsonValue, withFields } from '../../host/files/json';
+import { removeFile, writeFileWithDirs } from '../../host/files/atomic-file';
+import { ifValid, jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
 
@@ -8,10 +8,10 @@ import { Failure } from '../../ocf/failure';
 const localSetFile = '/var/lib/xcatha/set.json';
 
 /** The set that this node was set up for, or undefined when xcatha-setup has not run here. @throws Failure `bad-set-record`. */
-export function localSet(): string | undefined {
+export function localSetId(): string | undefined {
   const text = readLocalFile(localSetFile);
   if (text === undefined) return undefined;
-  const record = withFields<{ readonly set: string }>(jsonValue(text), { set: 'string' });
+  const record = ifValid<{ readonly set: string }>(jsonValue(text), { set: 'string' });
   if (record) return record.set;
   const advice = `write {"set":"ID"} there, with the ID that .xcatha/manifest.json on the shared directory has`;
   throw new Failure('bad-set-record', `${localSetFile} is damaged; it says which data set this node is for: ${advice}`);
@@ -23,7 +23,7 @@ export function isSetUp(): boolean {
 }
 
 /** Records which data set this node belongs to; undefined removes the record. Throws system errors. */
-export async function writeLocalSet(set: string | undefined): Promise<void> {
+export async function writeLocalSetId(set: string | undefined): Promise<void> {
   if (set === undefined) return removeFile(localSetFile);
-  await putFile(localSetFile, `${JSON.stringify({ set })}\n`);
+  await writeFileWithDirs(localSetFile, `${JSON.stringify({ set })}\n`);
 }

@@ -13,7 +13,7 @@ export function manifestFile(directory: string): JsonRecord<Manifest> {
 }
 
 /** The manifest is renamed to this once the data has been copied back to a node. The remaining files no longer count as a data set. */
-export function copiedBackFile(directory: string): JsonRecord<Manifest> {
+export function removedManifestFile(directory: string): JsonRecord<Manifest> {
   return jsonRecord(directory, 'manifest-taken-home.json', requireManifest);
 }
 

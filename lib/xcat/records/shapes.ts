@@ -1,5 +1,6 @@
 import type { Accounts } from '../../host/accounts';
 import {
+  absolutePath,
   address,
   fields,
   flag,
@@ -11,7 +12,6 @@ import {
   number,
   oneOf,
   optional,
-  plainPath,
 } from '../../host/files/shape';
 import { databaseEngines } from '../layout';
 
@@ -19,8 +19,8 @@ import { databaseEngines } from '../layout';
 
 const setId = matching(/^[\w-]+$/);
 export const ownersFields = { users: listOf(number), groups: listOf(number) };
-export const accountsShape = fields<Accounts>({ users: mapOf(number), groups: mapOf(number) });
-export const addressShape = fields({ nic: line, ip: address, prefix: number });
+export const validAccounts = fields<Accounts>({ users: mapOf(number), groups: mapOf(number) });
+export const validAddress = fields({ nic: line, ip: address, prefix: number });
 
 export const versionsFields = {
   xcatVersion: line,
@@ -38,7 +38,7 @@ export const manifestShape = fields({
   database: oneOf(databaseEngines),
   xcatVersion: line,
   /** The paths whose data is here. */
-  paths: listOf(plainPath),
+  paths: listOf(absolutePath),
   /** The node whose set-up has not finished it yet. */
   unfinishedOn: optional(hostName),
 });
@@ -48,7 +48,7 @@ export const nodeRecordShape = fields({
   node: hostName,
   set: setId,
   /** Where the node sees the shared directory: the group has one value for all nodes. */
-  directory: plainPath,
+  directory: absolutePath,
   ip: address,
   prefix: number,
   nic: line,
@@ -73,13 +73,13 @@ export const nodeRecordShape = fields({
   /** The site's own units (--unit). Undefined where the node's xcatha knows neither them nor --share. */
   units: optional(listOf(fields({ name: line, critical: flag }))),
   /** The node's local accounts, which map UIDs and GIDs to names, and its own addresses. Earlier releases did not record them. */
-  accounts: optional(accountsShape),
-  addresses: optional(listOf(addressShape)),
+  accounts: optional(validAccounts),
+  addresses: optional(listOf(validAddress)),
   /** When it joined, in seconds since 1970 by its own clock. Earlier releases did not record it. */
   joined: optional(number),
 });
 
-export const interfacesShape = fields({
+export const validInterfaces = fields({
   /** site.dhcpinterfaces; empty where it is not set. */
   dhcp: line,
   /** site.dnsinterfaces, if set. */
@@ -93,5 +93,5 @@ export const originShape = fields({
   /** How many nodes xCAT defined; undefined if that could not be read. */
   nodes: optional(number),
   owners: fields(ownersFields),
-  interfaces: interfacesShape,
+  interfaces: validInterfaces,
 });

@@ -104,7 +104,7 @@ export function singleHostAddressing(pair: PairNetwork): Addressing | undefined 
 }
 
 /** After a change of the main address: the new one replaces the former one, and the former name if that has changed too. */
-export function formerReplacements(
+export function mainAddressReplacements(
   from: VirtualAddress,
   to: VirtualAddress,
   domain: string | undefined,

@@ -8,15 +8,15 @@ import { failureText, run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { nodeRange } from '../node-range';
 import { groupedBy, type Progress } from './change';
-import { originalWords, replaceServersInText, restoreWords, type ServerReplacements } from './replace-servers';
+import { originalNames, replaceServersInText, restoreNames, type ServerReplacements } from './replace-servers';
 import { enabledRows, siteValue, type TableRows } from './rows';
 
 // The files that nodeset and mknb write are edited, not regenerated: nodeset would also reset a node's chain, or have it reinstall.
 
 /** Below the tftp directory: the scripts of pxelinux, xnba, grub2, petitboot and yaboot, which nodeset and mknb write. */
-export const scriptPlaces = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
+export const bootScriptDirs = ['pxelinux.cfg', 'xcat/xnba', 'boot/grub2', 'petitboot', 'etc'];
 /** nodeset also writes those of nimol, and precreated postscripts. */
-export const tftpPlaces = [...scriptPlaces, 'vios/nodes', 'mypostscripts'];
+export const nodesetDirs = [...bootScriptDirs, 'vios/nodes', 'mypostscripts'];
 /** In the tftp directory itself, petitboot and yaboot have hard links to a node's file. */
 const tftpLink = /^([0-9A-F]{8}|yaboot\.conf.*)$/;
 /** Below the install directory: kickstart, AutoYaST, preseed and Windows files. */
@@ -34,14 +34,14 @@ export function bootFilePaths(tables: TableRows, shared: readonly string[]): str
     ),
   );
   const directories = [
-    ...tftp.flatMap((top) => tftpPlaces.map((place) => join(top, place))),
+    ...tftp.flatMap((top) => nodesetDirs.map((place) => join(top, place))),
     ...installPlaces.map((place) => join(siteValue(tables, 'installdir') || '/install', place)),
   ];
   return [...existing(directories), ...links];
 }
 
 /** Returns a receiver for the output of `grep --with-filename --null`, which passes on each complete match. */
-export function matchReader(onMatch: (path: string, text: string) => void): (piece: string) => void {
+export function grepOutputParser(onMatch: (path: string, text: string) => void): (piece: string) => void {
   let rest = '';
   return (piece) => {
     const lines = (rest + piece).split('\n');
@@ -58,7 +58,7 @@ export async function findBootFiles(
 ): Promise<string[]> {
   if (places.length === 0 || exchange.size === 0) return [];
   const found = new Set<string>();
-  const onOutput = matchReader((path, text) => {
+  const onOutput = grepOutputParser((path, text) => {
     const isTemporary = path.endsWith('.xcatha-new');
     if (!found.has(path) && !isTemporary && replaceServersInText(text, exchange) !== text) found.add(path);
   });
@@ -96,18 +96,18 @@ export function nodesOfBootFiles(files: readonly string[]): string[] {
 }
 
 /** The data needed to undo a replacement. `files` maps the replaced words, joined by spaces, to the files that contained them. */
-export interface ReplacedWords {
+export interface ReplacementUndoData {
   readonly addresses: readonly string[];
   readonly files: Readonly<Record<string, readonly string[]>>;
 }
 
 /** Returns the words that replaceServersInFiles would replace. Throws system errors. */
-export function wordsToReplace(paths: readonly string[], exchange: ServerReplacements): ReplacedWords {
+export function collectUndoData(paths: readonly string[], exchange: ServerReplacements): ReplacementUndoData {
   const addresses = [...new Set(exchange.values())];
   const files: Record<string, string[]> = {};
   for (const names of linkGroups(paths)) {
     const text = read(names) ?? '';
-    const words = originalWords(text, exchanged(text, names, exchange), addresses).join(' ');
+    const words = originalNames(text, exchanged(text, names, exchange), addresses).join(' ');
     files[words] ??= [];
     for (const name of names) files[words].push(name);
   }
@@ -124,9 +124,9 @@ export function replaceServersInFiles(
 }
 
 /** Restores only the servers: a node that has been installed meanwhile must not get its former file back. Throws system errors. */
-export async function restoreInFiles({ addresses, files }: ReplacedWords, work: Progress): Promise<void> {
+export async function restoreInFiles({ addresses, files }: ReplacementUndoData, work: Progress): Promise<void> {
   for (const [words, paths] of Object.entries(files))
-    await edit(paths, (text) => restoreWords(text, words.split(' '), addresses), work);
+    await edit(paths, (text) => restoreNames(text, words.split(' '), addresses), work);
 }
 
 function exchanged(text: string, names: readonly string[], exchange: ServerReplacements): string {

@@ -5,9 +5,9 @@ import { type AttributeChange, missingMaster, wrongServers, wrongSiteAttributes,
 import type { Addressing } from './addressing';
 import { cellTexts } from './change';
 import { consoleServerChanges } from './console-servers';
-import { missingServerAttributes, nodesOf, strandedNodes } from './defaults';
+import { missingServerAttributes, nodesOf, nodesWithoutVipNetwork } from './defaults';
 import { extraNetworkServers } from './extra-networks';
-import { cellOf, exchangedAttributes, readSeveralTables, rowsByKey, type TableRows, withChanges } from './rows';
+import { attributesToReplace, cellOf, readSeveralTables, rowsByKey, type TableRows, withChanges } from './rows';
 import { serverTables } from './schema';
 import { serviceNetworks } from './service-nodes';
 
@@ -34,7 +34,7 @@ export function corrections(
   // Each rule sees what those before it have changed.
   const rules: ((now: TableRows) => AttributeChange[])[] = [
     () => first,
-    (now) => exchangedAttributes(now, exchange),
+    (now) => attributesToReplace(now, exchange),
     (now) => consoleServerChanges(now, addressing),
     ({ site = [], noderes = [], networks = [] }) => [
       ...wrongSiteAttributes(site, noderes, master, single),
@@ -71,10 +71,10 @@ function masterOfAll(tables: TableRows, addressing: Addressing): AttributeChange
 }
 
 /** Describes the settings that cannot be corrected, because they name an individual host in a network without a virtual address. */
-export function uncorrectable(tables: TableRows, addressing: Addressing): string[] {
+export function manualFixLines(tables: TableRows, addressing: Addressing): string[] {
   const now = withChanges(tables, corrections(tables, addressing));
-  const named = exchangedAttributes(now, new Map(addressing.stranded.map((word) => [word, '?'])));
-  const nodes = strandedNodes(nodesOf(now, addressing), addressing);
+  const named = attributesToReplace(now, new Map(addressing.stranded.map((word) => [word, '?'])));
+  const nodes = nodesWithoutVipNetwork(nodesOf(now, addressing), addressing);
   const booting = `${nodeRange(nodes)} ${nodes.length === 1 ? 'boots' : 'boot'} from a host's own address`;
   return [...(nodes.length > 0 ? [booting] : []), ...cellTexts(named)];
 }

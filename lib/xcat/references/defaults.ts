@@ -78,7 +78,7 @@ export function missingServerAttributes(tables: TableRows, addressing: Addressin
 }
 
 /** Returns the nodes that rely on these defaults in a network without a virtual address. */
-export function strandedNodes(nodes: readonly Node[], addressing: Addressing): string[] {
+export function nodesWithoutVipNetwork(nodes: readonly Node[], addressing: Addressing): string[] {
   const isStranded = (node: Node) => {
     const network = networkOf(node, addressing);
     return network !== undefined && network.server === undefined;

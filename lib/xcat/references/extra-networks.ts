@@ -1,7 +1,7 @@
 import { dottedMask, isIPv4, networkAddress, prefixLength, sameNetwork } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { Row } from '../client';
-import { type AttributeChange, meansOwnServer, xcatmasterKeyword } from '../tables';
+import { type AttributeChange, meansDhcpServer, xcatmasterKeyword } from '../tables';
 import type { Addressing } from './addressing';
 import { enabledRows, siteValue, type TableRows } from './rows';
 
@@ -46,7 +46,7 @@ export function extraNetworkServers(
     if (ip === undefined) return [];
     const servers = inherited.map((server) => (server === master ? ip : server)).join(',');
     return [
-      ...(meansOwnServer(tftpserver) && !ofServiceNodes.includes(object) ? change('tftpserver', ip) : []),
+      ...(meansDhcpServer(tftpserver) && !ofServiceNodes.includes(object) ? change('tftpserver', ip) : []),
       ...(!nameservers && isIPv4(ip) && inherited.includes(master) ? change('nameservers', servers) : []),
     ];
   });

@@ -1,5 +1,5 @@
 import { shortName } from '../../host/names/hosts-file';
-import type { HeldAddress } from '../../host/network/addresses';
+import type { NicAddress } from '../../host/network/addresses';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import type { OwnAddress } from '../records/node-record';
 import { enabledRows, type TableRows } from './rows';
@@ -17,7 +17,7 @@ export interface PairAddresses {
   /** This node first. */
   readonly hosts: readonly [Host, ...Host[]];
   /** The main address first. */
-  readonly virtual: readonly [HeldAddress, ...HeldAddress[]];
+  readonly virtual: readonly [NicAddress, ...NicAddress[]];
   readonly hostname: string | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface PairAddresses {
 export type ResolvedNames = ReadonlyMap<string, string>;
 
 /** Tests for which host a name or address in a table refers to. */
-export interface HostNaming {
+export interface HostNameTests {
   /** The name refers to whichever host is active. */
   readonly isVirtual: (name: string) => boolean;
   readonly isHost: (host: Host, name: string) => boolean;
@@ -33,7 +33,11 @@ export interface HostNaming {
   readonly includesHost: (host: Host, name: string) => boolean;
 }
 
-export function hostNaming(tables: TableRows, virtual: readonly VirtualAddress[], resolved: ResolvedNames): HostNaming {
+export function hostNameTests(
+  tables: TableRows,
+  virtual: readonly VirtualAddress[],
+  resolved: ResolvedNames,
+): HostNameTests {
   const addressOf = (name: string) => resolved.get(name.toLowerCase()) ?? name;
   const isVirtual = (name: string) =>
     virtual.some(({ ip, hostname = ip }) => addressOf(name) === ip || shortName(name) === shortName(hostname));

@@ -5,10 +5,10 @@ import { type Addressing, namesOf, type PairNetwork } from './addressing';
 import { corrections } from './corrections';
 import { nodesOf } from './defaults';
 import type { ServerReplacements } from './replace-servers';
-import { exchangedAttributes, renamedInterfaceHosts, type TableRows, withChanges } from './rows';
+import { attributesToReplace, renamedInterfaceHosts, type TableRows, withChanges } from './rows';
 
 /** What takes the place of retired virtual addresses and their names. */
-export interface Succession {
+export interface AddressReplacements {
   readonly exchange: ServerReplacements;
   /** The keys of `exchange` whose network has no virtual address any more. */
   readonly stranded: readonly string[];
@@ -18,7 +18,7 @@ export interface Succession {
  * An address is replaced by another virtual address in its network, else by this host's own address there, else by the main address.
  * `pair` has neither the retired addresses nor those of other cluster resources.
  */
-export function successionOf(retired: readonly VirtualAddress[], pair: PairNetwork): Succession {
+export function replacementsForRetired(retired: readonly VirtualAddress[], pair: PairNetwork): AddressReplacements {
   const { virtual, held } = pair;
   const inUse = virtual.flatMap((address) => namesOf(address, pair));
   const exchange = new Map<string, string>();
@@ -40,11 +40,11 @@ export function successionOf(retired: readonly VirtualAddress[], pair: PairNetwo
 export function retirementChanges(
   tables: TableRows,
   addressing: Addressing,
-  { exchange, stranded }: Succession,
+  { exchange, stranded }: AddressReplacements,
 ): AttributeChange[] {
-  const named = exchangedAttributes(tables, exchange);
+  const named = attributesToReplace(tables, exchange);
   const toVirtual = new Map([...exchange].filter(([word]) => !stranded.includes(word)));
-  const ofNetworks = exchangedAttributes({ networks: tables.networks ?? [] }, toVirtual);
+  const ofNetworks = attributesToReplace({ networks: tables.networks ?? [] }, toVirtual);
   const others = named.filter(({ table }) => table !== 'networks');
   const first = [...ofNetworks, ...withDefaultMasters(others, tables, addressing, stranded)];
   const cell = ({ table, object, attribute }: AttributeChange) => `${table} ${object} ${attribute}`;

@@ -37,7 +37,7 @@ export function siteValue(tables: TableRows, key: string): string | undefined {
 }
 
 /** The values in which `exchange` replaces a server. */
-export function exchangedAttributes(tables: TableRows, exchange: ServerReplacements): AttributeChange[] {
+export function attributesToReplace(tables: TableRows, exchange: ServerReplacements): AttributeChange[] {
   return [
     ...exchangedInRow('site', '', siteValues(tables), siteColumns, exchange),
     ...Object.entries(serverColumns).flatMap(([table, { key, ...places }]) =>

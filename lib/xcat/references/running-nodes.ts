@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
 import { shellWord } from '../../host/programs/shell-word';
 import { attempt } from '../../ocf/failure';
-import { databaseEngines, servedPaths, standardPaths } from '../layout';
+import { bootFileDirs, databaseEngines, standardPaths } from '../layout';
 import { groupedBy } from './change';
 import type { ServerReplacements } from './replace-servers';
 
@@ -59,7 +59,7 @@ export function runningNodeCommands(
 
 /** No node mounts a single file, the management node's configuration, or its database. */
 function isMountable(path: string): boolean {
-  const own = databaseEngines.flatMap((engine) => standardPaths(engine)).filter((one) => !servedPaths.includes(one));
+  const own = databaseEngines.flatMap((engine) => standardPaths(engine)).filter((one) => !bootFileDirs.includes(one));
   return !isBelow(path, ['/etc', ...own]) && !attempt(() => statSync(path).isFile());
 }
 

@@ -1,6 +1,6 @@
 import { wordsOf } from '../../ocf/parameters';
 import type { Row } from '../client';
-import { meansOwnServer, networkContains } from '../tables';
+import { meansDhcpServer, networkContains } from '../tables';
 import { type Addressing, isManagementNode } from './addressing';
 import { type Node, nodesOf } from './defaults';
 import { enabledRows, type TableRows } from './rows';
@@ -57,13 +57,13 @@ export function serviceNetworks(tables: TableRows, addressing: Addressing): stri
  * The networks whose tftpserver is a virtual address, although nodes there have a service node with DHCP and TFTP. Its DHCP server then
  * sends them to the management node. The set-up of earlier releases wrote that value.
  */
-export function bypassingNetworks(tables: TableRows, addressing: Addressing): Row[] {
+export function networksBypassingServiceNodes(tables: TableRows, addressing: Addressing): Row[] {
   const servers = serviceNodesIn(tables, addressing).filter(({ runs }) => runs('dhcpserver') && runs('tftpserver'));
   if (servers.length === 0) return [];
   // An expression, which begins with | or /, may give any service node.
   const isServer = (host: string): boolean => /^[|/]/.test(host) || isAmong(servers, host, addressing);
   const affected = nodesOf(tables, addressing).filter(
-    ({ attribute }) => meansOwnServer(attribute('tftpserver')) && wordsOf(attribute('servicenode')).some(isServer),
+    ({ attribute }) => meansDhcpServer(attribute('tftpserver')) && wordsOf(attribute('servicenode')).some(isServer),
   );
   return enabledRows(tables, 'networks')
     .filter(({ tftpserver = '' }) => [addressing.master, ...addressing.extraVips].includes(tftpserver))

@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tap, { type Test } from 'tap';
-import { identify } from '../../../lib/host/programs/processes';
-import { attach, detach } from '../../../lib/host/storage/attaching';
+import { identityOf } from '../../../lib/host/programs/processes';
+import { attachPath, detachPath } from '../../../lib/host/storage/attaching';
 import type { AttachMode } from '../../../lib/host/storage/attachment';
-import { endangeredProcesses } from '../../../lib/host/storage/disk-holders';
+import { processesToBeKilled } from '../../../lib/host/storage/disk-holders';
 import { readMounts } from '../../../lib/host/storage/mounts';
 import { coveredMounts } from '../../../lib/inspection/facts/host';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
-import { forgetAttached } from '../../../lib/xcat/attached';
+import { clearAttachedDataSet } from '../../../lib/xcat/attached';
 import { Random } from '../../campaign/random';
 import * as host from './host';
 import { type Anchor, install, over, places, type Step, shared, tenant, top } from './host';
@@ -28,7 +28,7 @@ function test(title: string, body: (t: Test) => Promise<void>, mode: AttachMode 
   });
 }
 
-const runs = (pid: number) => identify(pid) !== undefined;
+const runs = (pid: number) => identityOf(pid) !== undefined;
 const slave: Step[] = [['unshare'], ['make', 'slave', '/']];
 const own = (...kinds: string[]): Step[] => [
   ['unshare', ...kinds],
@@ -60,7 +60,7 @@ async function moves(t: Test, node?: string): Promise<string> {
 }
 
 async function named(): Promise<string> {
-  return (await endangeredProcesses(shared)).join();
+  return (await processesToBeKilled(shared)).join();
 }
 
 const cases: readonly (readonly [what: string, steps: Step[], isEnded: boolean, anchor?: Anchor])[] = [
@@ -200,7 +200,7 @@ test('a restart in place ends no process, and leaves its mounts', async (t) => {
   for (const pid of pids) t.ok(existsSync(`/proc/${pid}/root${shared}/other`));
   host.scheduleDiskOn('mn2');
   // As after a start that has failed.
-  forgetAttached('data');
+  clearAttachedDataSet('data');
   await moves(t, 'mn1');
   t.strictSame(pids.map(runs), [false, false, true]);
 });
@@ -237,13 +237,13 @@ for (const mode of ['bind', 'symlink'] as const) {
       const deadline = Deadline.in(120_000);
       const attachment = { path: install, source: `${shared}/install` };
       const covered = (directory?: string) => coveredMounts([attachment], directory, deadline);
-      await detach(attachment, deadline);
+      await detachPath(attachment, deadline);
       host.sh('mount', '--mkdir', '--bind', '/usr/share', `${install}/post/media`);
       host.sh('mount', '--mkdir', '-t', 'proc', 'proc', `${install}/proc`);
       rmSync(`${shared}/install/post`, { recursive: true, force: true });
       mkdirSync(`${shared}/install/post/media`, { recursive: true });
       for (const directory of [shared, undefined]) t.strictSame(await covered(directory), [`${install}/post/media`]);
-      await attach(attachment, mode, deadline);
+      await attachPath(attachment, mode, deadline);
       t.strictSame(await covered(shared), [`${install}/post/media`]);
       writeFileSync(`${shared}/install/post/media/file`, '');
       t.strictSame(await covered(shared), [], 'not once its content has been copied');

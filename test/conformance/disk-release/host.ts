@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { closeSync, constants, mkdirSync, openSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { agent } from '../../../agents/xcat-shareddata';
-import { allProcesses, identify, killProcess } from '../../../lib/host/programs/processes';
+import { allProcesses, identityOf, killProcess } from '../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../lib/host/programs/self';
-import { attach, withMountDetails } from '../../../lib/host/storage/attaching';
+import { attachPath, withMountDetails } from '../../../lib/host/storage/attaching';
 import type { AttachMode } from '../../../lib/host/storage/attachment';
 import { readMounts } from '../../../lib/host/storage/mounts';
-import { returnMs } from '../../../lib/host/storage/unmounting';
+import { respawnWaitMs } from '../../../lib/host/storage/unmounting';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
-import { forgetAttached, rememberAttached } from '../../../lib/xcat/attached';
+import { clearAttachedDataSet, recordAttachedDataSet } from '../../../lib/xcat/attached';
 import { waitUntil } from '../../lab/processes';
 import { sourceTree } from '../../unit/support';
 
@@ -61,14 +61,14 @@ export async function start(mode: AttachMode): Promise<void> {
   for (const name of ['install/image/proc', 'other']) mkdirSync(join(shared, name), { recursive: true });
   writeFileSync(`${shared}/file`, 'text');
   const attachments = withMountDetails([{ path: install, source: `${shared}/install` }], mode);
-  rememberAttached('data', { directory: shared, attachments });
-  await attach(attachments[0], mode, Deadline.in(120_000));
+  recordAttachedDataSet('data', { directory: shared, attachments });
+  await attachPath(attachments[0], mode, Deadline.in(120_000));
 }
 
 let isSupervised = false;
 // Only the cases with a supervisor spend the time for which a stop waits for ended processes to return.
 const deadlineIn = Deadline.in;
-Deadline.in = (ms) => deadlineIn(ms === returnMs && !isSupervised ? 0 : ms);
+Deadline.in = (ms) => deadlineIn(ms === respawnWaitMs && !isSupervised ? 0 : ms);
 
 /** Runs these commands one after the other, each in a new namespace with a bind of the disk. Returns how many have been started. */
 export async function supervise(commands: readonly string[]): Promise<() => number> {
@@ -105,7 +105,7 @@ export async function stop(node?: string, timeoutMs = 300_000, more: Readonly<Re
 /** What the latest stop has logged so far. */
 export const log = () => readFileSync('/run/log', 'utf8');
 
-const others = () => allProcesses().filter((pid) => pid !== 1 && pid !== process.pid && identify(pid));
+const others = () => allProcesses().filter((pid) => pid !== 1 && pid !== process.pid && identityOf(pid));
 
 /** Unmounts the disk as the Filesystem agent does: with what is mounted in it and its bind mounts, killing its users if it is busy. */
 export async function unmountDisk(): Promise<void> {
@@ -131,7 +131,7 @@ export async function reset(): Promise<void> {
   const haveEnded = () => others().map((pid) => killProcess(pid)).length === 0;
   await waitUntil(haveEnded, 120_000, 'the tenants have ended');
   isSupervised = false;
-  forgetAttached('data');
+  clearAttachedDataSet('data');
   sh('umount', '--lazy', top);
   await waitUntil(isFree, 120_000, 'the disk is free');
 }
@@ -172,7 +172,7 @@ export async function tenant(steps: readonly Step[], anchor: Anchor = 'process')
     closeSync(descriptor);
   }
   killProcess(-child.pid);
-  await waitUntil(() => !identify(thread) && !identify(child.pid), 120_000, 'the tenant has ended');
+  await waitUntil(() => !identityOf(thread) && !identityOf(child.pid), 120_000, 'the tenant has ended');
   return { pid, failed };
 }
 

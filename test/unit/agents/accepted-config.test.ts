@@ -4,12 +4,12 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import type { ActionContext } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { roleStateIn } from '../../../lib/role-state/role-state';
-import { recordWorking, reviewConfiguration } from '../../../lib/services/actions/review-config';
+import { savedStateIn } from '../../../lib/role-state/role-state';
+import { recordStartedOk, reviewConfiguration } from '../../../lib/services/actions/review-config';
 import { startOrFallBack } from '../../../lib/services/actions/start-recovery';
 import type { ServiceContext } from '../../../lib/services/actions/with-retries';
-import { readAccepted, saveAccepted } from '../../../lib/services/faults/accepted-config';
-import { running } from '../../../lib/services/running';
+import { readAcceptedConfig, saveAcceptedConfig } from '../../../lib/services/faults/accepted-config';
+import { startedState } from '../../../lib/services/running';
 import { unknownSite as site } from '../../../lib/xcat/client';
 import { machine } from './machine';
 
@@ -51,22 +51,25 @@ async function node(t: Test, file = '/etc/named.conf') {
   });
   await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' });
   const deadline = Deadline.in(600_000);
-  const roleState = roleStateIn('/shared', deadline);
+  const savedState = savedStateIn('/shared', deadline);
   const log = { warning: (line: string) => t.comment(line) };
   const context = { instance: 'xcat-network', node: 'mn1', deadline, log } as ActionContext;
-  await recordWorking(named, site, roleState);
+  await recordStartedOk(named, site, savedState);
   return {
     world,
     text,
     edit: (content: string) => writeFileSync(file, content),
     acceptedAfterReview: async () => {
       const { accepted } = (await reviewConfiguration(named, site, context)) ?? {};
-      if (accepted) await saveAccepted(named, accepted, roleState);
-      return (await readAccepted(named, roleState))?.files[file];
+      if (accepted) await saveAcceptedConfig(named, accepted, savedState);
+      return (await readAcceptedConfig(named, savedState))?.files[file];
     },
     takeOver: async () => {
-      await roleState.write('accepted-named', { ...(await readAccepted(named, roleState)), boot: 'other-boot' });
-      return startOrFallBack(named, { context, retry: { ...context, retries: 1 }, roleState, site });
+      await savedState.write('accepted-named', {
+        ...(await readAcceptedConfig(named, savedState)),
+        boot: 'other-boot',
+      });
+      return startOrFallBack(named, { context, retry: { ...context, retries: 1 }, savedState, site });
     },
   };
 }
@@ -103,7 +106,7 @@ test('a takeover with bad zone data reports zone-rejected, and does not revert a
 
 test('local files that a lost bind mount has exposed do not become the accepted configuration', async (t) => {
   const { world, edit, acceptedAfterReview } = await node(t, '/etc/bind/named.conf');
-  running.remember('xcat-network', {
+  startedState.remember('xcat-network', {
     services: [named],
     site,
     databaseHost: undefined,

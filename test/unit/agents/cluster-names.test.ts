@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { addressesOfName } from '../../../lib/host/names/name-service';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { keepClusterLines, keepVirtualNames } from '../../../lib/services/data/cluster-names';
+import { restoreClusterHostLines, restoreVirtualNames } from '../../../lib/services/data/cluster-names';
 import { type Machine, machine } from './machine';
 
 const address = { ip: '10.0.0.100', hostname: 'xcatmn' };
@@ -29,8 +29,8 @@ async function afterMakehosts(t: Test, before: string, after: string): Promise<M
 }
 
 async function keepNames(): Promise<void> {
-  await keepClusterLines(Deadline.in(60_000));
-  await keepVirtualNames(0, Deadline.in(60_000));
+  await restoreClusterHostLines(Deadline.in(60_000));
+  await restoreVirtualNames(0, Deadline.in(60_000));
 }
 
 test('after makehosts -n, the virtual host name resolves until the address stops', async (t) => {

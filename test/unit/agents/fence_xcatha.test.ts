@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { agent, type ClusterView, reasonAgainst } from '../../../agents/fence_xcatha';
+import { agent, type ClusterView, whyNotFence } from '../../../agents/fence_xcatha';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { fenceMetadata, runFenceAgent } from '../../../lib/ocf/fence-agent';
 import { noLog } from '../../../lib/ocf/log';
@@ -18,7 +18,7 @@ const delays = { network: 30_000, rejoin: 20_000, tie: 10_000 };
 /** Returns the reason against fencing, and the milliseconds that the decision took on a fake clock. */
 async function judge(t: Test, view: Partial<ClusterView>): Promise<[reason: string | undefined, ms: number]> {
   const clock = fakeClock(t);
-  const reason = await reasonAgainst({ ...lost, ...view }, delays, Deadline.in(120_000), noLog);
+  const reason = await whyNotFence({ ...lost, ...view }, delays, Deadline.in(120_000), noLog);
   return [reason, clock.now()];
 }
 

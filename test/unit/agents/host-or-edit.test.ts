@@ -6,15 +6,15 @@ import { unitProcesses } from '../../../lib/host/programs/unit-processes';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { roleStateIn } from '../../../lib/role-state/role-state';
+import { savedStateIn } from '../../../lib/role-state/role-state';
 import { catalogue } from '../../../lib/services/catalogue';
 import { saveChanges } from '../../../lib/services/data/save-state';
-import { saveAccepted } from '../../../lib/services/faults/accepted-config';
+import { saveAcceptedConfig } from '../../../lib/services/faults/accepted-config';
 import { readConfiguration } from '../../../lib/services/faults/configuration';
-import { note } from '../../../lib/services/faults/notes';
+import { cacheDiagnosis } from '../../../lib/services/faults/notes';
 import { sharedFault } from '../../../lib/services/faults/shared-fault';
-import { running } from '../../../lib/services/running';
-import { xcatdTitles } from '../../../lib/services/xcatd/service';
+import { startedState } from '../../../lib/services/running';
+import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program, unshareFor } from './machine';
 
@@ -41,7 +41,7 @@ async function node(t: Test, files: Record<string, string>, programs: Record<str
       ...Object.fromEntries(Object.keys(programs).map((name) => [`/usr/sbin/${name}`, ''])),
       ...files,
     },
-    units: { xcatd: { processes: xcatdTitles, ports: [3001, 3002] }, ...units },
+    units: { xcatd: { processes: xcatdPsTitles, ports: [3001, 3002] }, ...units },
     programs: {
       ...Object.fromEntries(['makehosts', 'makeconservercf', 'mkdir', 'cp', 'install'].map((name) => [name, () => ''])),
       lsxcatd: () => 'dbengine=SQLite\n',
@@ -51,15 +51,15 @@ async function node(t: Test, files: Record<string, string>, programs: Record<str
     },
   });
   await mn1.run(sharedData, 'start', { directory: '/shared', links: '/etc/xcat' });
-  const roleState = roleStateIn('/shared', Deadline.in(3_600_000));
+  const savedState = savedStateIn('/shared', Deadline.in(3_600_000));
   return {
     mn1,
-    roleState,
+    savedState,
     run: (action, depth: 0 | 10 = 0) => mn1.run(agent, action, {}, depth),
     accept: async (service) =>
-      saveAccepted(service, await readConfiguration(service, site, roleState.deadline), roleState),
+      saveAcceptedConfig(service, await readConfiguration(service, site, savedState.deadline), savedState),
     blamed: async (service, message = 'no process') =>
-      (await sharedFault(service, new Failure('service-down', message), site, roleState)) ? 'edit' : 'host',
+      (await sharedFault(service, new Failure('service-down', message), site, savedState)) ? 'edit' : 'host',
   };
 }
 
@@ -175,7 +175,7 @@ test('a failure to listen is attributed to an edit only if the edit changed the 
   writeFileSync('/etc/named.conf', conf('10.9.9.9'));
   t.equal(await blamed(named, 'named does not listen on 10.0.0.1'), 'edit');
 
-  t.intercept(require('../../../lib/services/dhcp/interface-names'), 'interfacesHere', {
+  t.intercept(require('../../../lib/services/dhcp/interface-names'), 'localInterfaces', {
     value: () => ({ names: ['eth0'], addresses: [{ nic: 'eth0', ip: '10.0.0.1', prefix: 24 }] }),
   });
   await accept(dhcpd);
@@ -199,7 +199,7 @@ async function withKea(t: Test) {
   t.intercept(catalogue.dhcpd, 'udp', { value: undefined });
   t.intercept(catalogue.dhcpd, 'ask', { value: undefined });
   started.mn1.systemd.systemctl(['start', 'kea-dhcp4'], '');
-  running.remember('xcat-services', { services: [kea], site, nfsRanBefore: false, tftp: false, listeners: [] });
+  startedState.remember('xcat-services', { services: [kea], site, nfsRanBefore: false, tftp: false, listeners: [] });
   await started.accept(kea);
   writeFileSync(keaFile, '{ "edited": 1 }');
   return { ...started, world, isAccepted: () => read(`${luggage}/accepted-dhcpd.json`).includes('edited') };
@@ -319,7 +319,7 @@ test('an edit that release 0.4.0 has reverted on this node is reported until its
   const { run } = await withConserver(t, oneConsole);
   const replaced = { message: 'the edit is kept', kept: '/shared/.xcatha/kept/conserver-1', digest: 'old' };
   mkdirSync(replaced.kept, { recursive: true });
-  note('xcat-services', 'conserver', { replaced });
+  cacheDiagnosis('xcat-services', 'conserver', { replaced });
   for (const depth of [0, 10, 10, 0] as const)
     t.strictSame(await run('monitor', depth), { code: 190, reason: '[config-replaced] the edit is kept' });
   rmSync(replaced.kept, { recursive: true });

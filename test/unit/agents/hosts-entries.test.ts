@@ -1,8 +1,8 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { dropRoleLines, recordNodes } from '../../../lib/role-state/hosts-entries';
-import { roleStateIn } from '../../../lib/role-state/role-state';
+import { recordNodes, removeSavedLines } from '../../../lib/role-state/hosts-entries';
+import { savedStateIn } from '../../../lib/role-state/role-state';
 import {
   makeHostsEntriesPermanent,
   restoreHostsEntries,
@@ -49,24 +49,24 @@ async function pair(t: Test, left: string, right = base) {
     },
   };
   const host = machine(t, { files: { '/etc/hosts': left, '/etc/hostname': 'left\n' }, programs });
-  const roleState = roleStateIn('/shared', Deadline.in(600_000));
+  const savedState = savedStateIn('/shared', Deadline.in(600_000));
   let active: keyof typeof disks = 'left';
-  const start = () => restoreHostsEntries(site, 'auto', false, roleState, roleState.deadline);
-  const save = () => saveHostsEntries(site, roleState);
-  const stop = async () => dropRoleLines(await save());
+  const start = () => restoreHostsEntries(site, 'auto', false, savedState, savedState.deadline);
+  const save = () => saveHostsEntries(site, savedState);
+  const stop = async () => removeSavedLines(await save());
   /** A power cut saves nothing; only the cleanup at boot runs. */
   const move = async (end: 'stop' | 'power cut' = 'stop') => {
-    await (end === 'stop' ? stop() : dropRoleLines());
+    await (end === 'stop' ? stop() : removeSavedLines());
     disks[active] = read();
     active = active === 'left' ? 'right' : 'left';
     writeFileSync('/etc/hostname', `${active}\n`);
     edit(() => disks[active]);
     await start();
   };
-  const remove = () => stop().then(() => makeHostsEntriesPermanent(site, roleState));
-  await saveInitialHostsEntries(site, roleState, true);
+  const remove = () => stop().then(() => makeHostsEntriesPermanent(site, savedState));
+  await saveInitialHostsEntries(site, savedState, true);
   await start();
-  return { host, disks, nodes, roleState, start, save, stop, move, remove };
+  return { host, disks, nodes, savedState, start, save, stop, move, remove };
 }
 
 const forms: Readonly<Record<string, readonly [Interface, LineForm?]>> = {
@@ -142,20 +142,20 @@ test("a hand-written line is removed with its node, but is kept in the host's or
 });
 
 test('a node removed by a release that kept no history does not reappear', async (t) => {
-  const { stop, start, roleState } = await pair(t, withNodes(base, [cn1, { ...cn9, aliases: 'login' }]));
+  const { stop, start, savedState } = await pair(t, withNodes(base, [cn1, { ...cn9, aliases: 'login' }]));
   await stop();
-  await roleState.write('hosts', ['10.0.0.11 cn1 cn1.cluster ']);
+  await savedState.write('hosts', ['10.0.0.11 cn1 cn1.cluster ']);
   await start();
   t.notMatch(read(), 'cn9');
 });
 
 test('nodes removed before a history was kept do not reappear at any start', async (t) => {
   const own = withNodes(base, [cn1]);
-  const { move, save, roleState } = await pair(t, own, withNodes(own, [cn9], { longFirst: true }));
+  const { move, save, savedState } = await pair(t, own, withNodes(own, [cn9], { longFirst: true }));
   for (const time of ['first', 'after an upgrade while the host was active', 'later']) {
     await move();
     t.notMatch(read(), 'cn9', time);
-    if (time === 'first') await roleState.remove('hosts-history').then(save);
+    if (time === 'first') await savedState.remove('hosts-history').then(save);
     await move();
   }
 });
@@ -232,10 +232,10 @@ test('after a power cut, a last line without a newline stays', async (t) => {
 });
 
 test("after a repeated start has failed, the stop removes the other host's entries from /etc/hosts", async (t) => {
-  const { move, stop, host, roleState } = await pair(t, `${withNodes(base, [cn1])}10.0.0.9 nas\n`);
+  const { move, stop, host, savedState } = await pair(t, `${withNodes(base, [cn1])}10.0.0.9 nas\n`);
   await move();
   host.refuse('write /etc/hosts');
-  await t.rejects(restoreHostsEntries(site, 'always', true, roleState, roleState.deadline), /i\/o error/);
+  await t.rejects(restoreHostsEntries(site, 'always', true, savedState, savedState.deadline), /i\/o error/);
   host.refuse(undefined);
   await stop();
   t.equal(read(), base);
@@ -247,10 +247,10 @@ test('makehosts runs at the first start if /etc/hosts has no node entries', asyn
 });
 
 test('makehosts runs at the first start if the tables come from another host', async (t) => {
-  const { stop, start, roleState } = await pair(t, withNodes(base, [cn1]));
+  const { stop, start, savedState } = await pair(t, withNodes(base, [cn1]));
   await stop();
-  await roleState.remove('hosts');
-  await saveInitialHostsEntries(site, roleState, false);
+  await savedState.remove('hosts');
+  await saveInitialHostsEntries(site, savedState, false);
   await start();
   t.equal(read(), withNodes(base, [cn1, cn9]));
 });
@@ -267,17 +267,18 @@ test('a file with 100,000 nodes and as many hand-written lines survives a failov
   edit((text) => text.replace(/^.* n\d+ .*\n/gm, ''));
   await move('stop');
   t.equal(entries(read()).length, 100_004);
-  await dropRoleLines();
+  await removeSavedLines();
   t.ok(read() === production && disks.right === base, 'both hosts have their own files again');
 });
 
 test('a file beyond the limit is refused; it and the saved entries stay as they are', async (t) => {
-  const { move, save, roleState } = await pair(t, withNodes(base, [cn1]));
+  const { move, save, savedState } = await pair(t, withNodes(base, [cn1]));
   await move();
-  const saved = await roleState.read('hosts');
+  const saved = await savedState.read('hosts');
   appendFileSync('/etc/hosts', `10.0.0.19 cn9 cn9.cluster \n#${'-'.repeat(32 * 1024 * 1024)}\n`);
   const text = read();
-  for (const work of [save, dropRoleLines]) await t.rejects(work(), /\/etc\/hosts is larger than the limit of 32 MiB/);
+  for (const work of [save, removeSavedLines])
+    await t.rejects(work(), /\/etc\/hosts is larger than the limit of 32 MiB/);
   t.ok(read() === text);
-  t.strictSame(await roleState.read('hosts'), saved);
+  t.strictSame(await savedState.read('hosts'), saved);
 });

@@ -13,7 +13,7 @@ import type { Agent } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
 import type { ParameterTable } from '../../../lib/ocf/parameters';
-import { serveConfiguration } from '../../../lib/services/faults/configuration';
+import { configReaderMain } from '../../../lib/services/faults/configuration';
 import { sourceTree } from '../support';
 import { Systemd, type Units } from './systemd';
 
@@ -96,7 +96,7 @@ export function machine(t: Test, { files = {}, programs = {}, units = {} }: Mach
       return undefined;
     },
     xcatha: ([, role, request = ''], input) => {
-      if (role === 'read-config') return serveConfiguration(request);
+      if (role === 'read-config') return configReaderMain(request);
       return role === 'storage' ? serveStorageRequest(input) : undefined;
     },
     ...programs,

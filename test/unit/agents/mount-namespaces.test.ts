@@ -2,8 +2,8 @@ import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { ownDropIns } from '../../../lib/host/programs/unit-definition';
-import { endangeredProcesses } from '../../../lib/host/storage/disk-holders';
-import { rememberAttached } from '../../../lib/xcat/attached';
+import { processesToBeKilled } from '../../../lib/host/storage/disk-holders';
+import { recordAttachedDataSet } from '../../../lib/xcat/attached';
 import { machine, type Program } from './machine';
 
 // The stop of xcat-shareddata, while process 700 has a mount namespace of its own. conformance/disk-release has real namespaces.
@@ -63,7 +63,7 @@ function nodeWith(t: Test, scene: Scene) {
   }
   fs.symlinkSync('/', `${thread}/root`);
   const attachments = [{ path: '/install', source: `${directory}/install`, device: startedOn }];
-  if (startedOn) rememberAttached('data', { directory, attachments });
+  if (startedOn) recordAttachedDataSet('data', { directory, attachments });
   return {
     stop: () => node.run(agent, 'stop', { directory }, 0, 'data'),
     commands: () => node.changes().filter((change) => change.startsWith('nsenter')),
@@ -120,7 +120,7 @@ for (const [dropIn, names] of [
     fs.writeFileSync('/proc/700/cgroup', '0::/system.slice/site.service\n');
     fs.mkdirSync('/run/systemd/system/site.service.d', { recursive: true });
     fs.writeFileSync(`/run/systemd/system/site.service.d/${dropIn}`, '');
-    t.strictSame(await endangeredProcesses('/shared'), names);
+    t.strictSame(await processesToBeKilled('/shared'), names);
   });
 }
 

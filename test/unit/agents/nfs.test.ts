@@ -5,7 +5,7 @@ import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { configuredExports } from '../../../lib/host/exports';
-import { absentClient } from '../../../lib/host/nfs/client-records';
+import { placeholderClient } from '../../../lib/host/nfs/client-records';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { nfsChangeSaver } from '../../../lib/services/nfs/saved-clients';
 import { cleanUpNfsAtBoot } from '../../../lib/services/nfs/stop';
@@ -167,7 +167,7 @@ test('where lockd runs for mounts of the host, NFSv3 clients get the grace perio
   t.match(rules, /locks .* elements = { 38401 }/, 'only its open connections are held');
   t.match(rules, /connections .* elements = { 111, 2049, 38401 }/, "lockd's port is blocked too");
   t.strictSame(await network('start'), success);
-  t.strictSame(records, ['0a', absentClient]);
+  t.strictSame(records, ['0a', placeholderClient]);
   t.strictSame(await network('stop'), success);
   t.strictSame(saved(savedClients).v4, ['0a']);
 });

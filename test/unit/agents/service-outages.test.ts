@@ -2,13 +2,13 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
-import { xcatdTitles } from '../../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { type Machine, machine } from './machine';
 
 // xcat-services after a package was removed, after a typo in a parameter, and after an upgrade of xcatha.
 
 const units = {
-  xcatd: { processes: xcatdTitles, ports: [3001, 3002] },
+  xcatd: { processes: xcatdPsTitles, ports: [3001, 3002] },
   apache2: { processes: ['/usr/sbin/apache2'], ports: [80] },
   chrony: { processes: ['/usr/sbin/chronyd'] },
 };

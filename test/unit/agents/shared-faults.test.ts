@@ -7,11 +7,11 @@ import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { roleStateIn } from '../../../lib/role-state/role-state';
-import { afterUnitStart } from '../../../lib/services/actions/review-config';
+import { savedStateIn } from '../../../lib/role-state/role-state';
+import { execStartPostHook } from '../../../lib/services/actions/review-config';
 import { saveChanges } from '../../../lib/services/data/save-state';
 import { sharedFault } from '../../../lib/services/faults/shared-fault';
-import { xcatdTitles } from '../../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { siteOf } from '../../../lib/xcat/client';
 import { type Machine, machine, type Program, unshareFor } from './machine';
 
@@ -53,7 +53,7 @@ async function node(t: Test, programs: Readonly<Record<string, Program>> = {}) {
       '/shared/etc/xcat/site.sqlite': '',
     },
     units: {
-      xcatd: { processes: xcatdTitles, ports: [3001, 3002] },
+      xcatd: { processes: xcatdPsTitles, ports: [3001, 3002] },
       conserver: { processes: ['/usr/sbin/conserver'], ports: [782] },
       apache2: { processes: ['/usr/sbin/apache2'], ports: [80] },
     },
@@ -159,7 +159,7 @@ test('a takeover replaces an invalid configuration with the last one that starte
   const { mn1, run, takeOver, edit, text } = await node(t);
   await edit(`${good}# later\n`);
   mn1.systemd.kill(process.pid);
-  await afterUnitStart('conserver');
+  await execStartPostHook('conserver');
   mn1.systemd.begin('agent', process.pid);
   await edit(bad);
   t.strictSame(await takeOver(), success);
@@ -274,8 +274,8 @@ test('a missing zone file is a fault of the shared data only if its directory is
       { key: 'master', value: '10.0.0.1' },
       { key: 'domain', value: 'lab' },
     ]);
-    const roleState = roleStateIn('/shared', Deadline.in(60_000));
-    return (await sharedFault({ name: 'named', units: ['named'] }, problem, site, roleState))?.id;
+    const savedState = savedStateIn('/shared', Deadline.in(60_000));
+    return (await sharedFault({ name: 'named', units: ['named'] }, problem, site, savedState))?.id;
   };
   t.equal(await faultWith('/var/named/db.lab'), 'zone-rejected');
   t.equal(await faultWith('/srv/zones/db.lab'), undefined);

@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { sqlite } from '../../../lib/database/sqlite/database';
-import { xcatdTitles } from '../../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { machine, type Program } from './machine';
 
 // What the monitor and the start make of a request that xcatd does not answer.
@@ -25,7 +25,7 @@ async function node(t: Test) {
       '/shared/.xcatha/manifest.json': JSON.stringify(manifest),
       '/shared/etc/xcat/site.sqlite': '',
     },
-    units: { xcatd: { processes: xcatdTitles, ports: [3001, 3002] } },
+    units: { xcatd: { processes: xcatdPsTitles, ports: [3001, 3002] } },
     programs: {
       ...Object.fromEntries(['makehosts', 'mkdir', 'cp'].map((name) => [name, () => ''])),
       lsxcatd: () => world.lsxcatd,

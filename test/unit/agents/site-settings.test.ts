@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { saveChanges } from '../../../lib/services/data/save-state';
-import { xcatdTitles } from '../../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { clientEnvironment, siteOf } from '../../../lib/xcat/client';
 import { machine } from './machine';
 
@@ -23,7 +23,7 @@ async function node(t: Test, settings: Record<string, string>) {
       [savedSite]: JSON.stringify(siteOf(rows().map(([key, value]) => ({ key, value })))),
     },
     units: {
-      xcatd: { processes: [...xcatdTitles], ports: [4001, 4002] },
+      xcatd: { processes: [...xcatdPsTitles], ports: [4001, 4002] },
       grafana: { processes: ['/usr/sbin/grafana'], ports: [3001, 3002] },
     },
     programs: {

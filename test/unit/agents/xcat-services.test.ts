@@ -7,7 +7,7 @@ import { agent as vip } from '../../../agents/xcat-vip';
 import { unitFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { saveCommandResult } from '../../../lib/services/data/save-state';
-import { running } from '../../../lib/services/running';
+import { startedState } from '../../../lib/services/running';
 import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
 import { checked, goodFacts } from '../check/samples';
 import { type Machine, machine } from './machine';
@@ -121,7 +121,7 @@ test('the run state keeps its keys, so that another release can stop the resourc
   t.strictSame([stored.knowledge, stored.unmade, stored.lacking, stored.settled], [[], [], [], true]);
   const knowledge = [{ path: '/etc/bind', source: '/shared/etc/bind' }];
   writeFileSync(file, JSON.stringify({ ...stored, knowledge, unmade: ['conserver'], lacking: ['a key'] }));
-  t.hasStrict(running.recall('xcat-services'), {
+  t.hasStrict(startedState.recall('xcat-services'), {
     attachedDirectories: knowledge,
     pendingConfig: ['conserver'],
     restoreWarnings: ['a key'],
@@ -285,7 +285,7 @@ test("a stop that is repeated after a kill does not save the node's own names", 
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   // The stop ends just before its last step.
-  const restore = t.capture(running, 'forget').restore;
+  const restore = t.capture(startedState, 'forget').restore;
   await mn1.run(agent, 'stop');
   restore();
   t.equal(mn1.files()['/etc/hosts'], files['/etc/hosts']);
@@ -317,7 +317,7 @@ test('the result of a makehosts that finishes while xcatd is stopping is saved',
   const mn1 = await node(t);
   await mn1.run(agent, 'start');
   const stopping = mn1.run(agent, 'stop');
-  while (running.resources().length > 0) await new Promise(setImmediate);
+  while (startedState.resources().length > 0) await new Promise(setImmediate);
   appendFileSync('/etc/hosts', `${laterLine}\n`);
   t.strictSame(await stopping, success);
   t.match(savedHosts(mn1), laterLine);

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-vip';
-import { namesIn, readLocalFile } from '../../../lib/host/files/local-file';
+import { listDir, readLocalFile } from '../../../lib/host/files/local-file';
 import { undoNameEdits } from '../../../lib/host/names/name-service';
 import { resolvConfOverride } from '../../../lib/host/network/network-manager';
 import { networkdLink } from '../../../lib/host/network/networkd';
@@ -149,7 +149,7 @@ test('systemd-networkd keeps the addresses of an interface until the last one st
   t.strictSame(await mn1.run(agent, 'stop', parameters), success);
   t.equal(networkdLink('eth0')?.keeps, true);
   t.strictSame(await mn1.run(agent, 'stop', second, 0, 'second'), success);
-  t.strictSame(namesIn('/run/systemd/network'), ['10-netplan-eth0.network']);
+  t.strictSame(listDir('/run/systemd/network'), ['10-netplan-eth0.network']);
 });
 
 test("the site's networkd drop-ins apply in systemd's order, and a setting that keeps DHCP leases is preserved", async (t) => {

@@ -4,7 +4,7 @@ import { agent } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { encodedRecord } from '../../../lib/pacemaker/attribute-records';
-import { xcatdIsStarting, xcatdTitles } from '../../../lib/services/xcatd/service';
+import { xcatdIsStarting, xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { machine, type Program } from './machine';
 
 // When an xcatd that refuses requests keeps running, and when it is restarted.
@@ -41,7 +41,7 @@ async function node(t: Test) {
       '/shared/etc/xcat/site.sqlite': '',
       ...Object.fromEntries(files.map((file) => [`/shared${file}`, valid])),
     },
-    units: { xcatd: { processes: xcatdTitles, ports: [3001, 3002] } },
+    units: { xcatd: { processes: xcatdPsTitles, ports: [3001, 3002] } },
     programs: {
       ...Object.fromEntries(['makehosts', 'mkdir', 'cp'].map((name) => [name, () => ''])),
       lsxcatd: () => world.lsxcatd,
@@ -133,7 +133,7 @@ test('a denied request fails the monitor if the denying policy rule is for anoth
 test("a new process with the listener's title means that xcatd is starting, unless it is the listener's child", async (t) => {
   const { mn1 } = await node(t);
   const [listener] = readFileSync('/sys/fs/cgroup/system.slice/xcatd.service/cgroup.procs', 'utf8').split('\n');
-  mn1.systemd.begin(xcatdTitles[0], 77);
+  mn1.systemd.begin(xcatdPsTitles[0], 77);
   for (const parent of ['1', listener]) {
     writeFileSync('/proc/77/stat', `77 (xcatd) S ${parent} ${'0 '.repeat(17)}299900 0`);
     t.equal(xcatdIsStarting(Number.POSITIVE_INFINITY), parent === '1');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { pathsByArchive } from '../../../lib/backup/contents';
 import { deleteOldBackups, overlapOf } from '../../../lib/backup/destination';
-import { type BackupIndex, sealBackup } from '../../../lib/backup/format';
+import { type BackupIndex, writeIndexAndChecksums } from '../../../lib/backup/format';
 import { openSource } from '../../../lib/backup/restore/source';
 import { pack, unpack } from '../../../lib/host/files/archive';
 import { parseMounts } from '../../../lib/host/storage/mounts';
@@ -22,7 +22,7 @@ async function makeBackup(directory: string, day: number, changes: Partial<Backu
     database: 'sqlite',
     versions: { xcatVersion: '2.19.0' },
   } as const;
-  await sealBackup(path, { ...about, options: {}, records: [], shares: [], trees: {}, ...changes }, never);
+  await writeIndexAndChecksums(path, { ...about, options: {}, records: [], shares: [], trees: {}, ...changes }, never);
   return path;
 }
 

@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { type BackupIndex, leftOutLines } from '../../../lib/backup/format';
+import { type BackupIndex, excludedPathLines } from '../../../lib/backup/format';
 import { renewBootFiles } from '../../../lib/backup/restore/boot-files';
 import { saveSiteFiles } from '../../../lib/backup/site-files';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { roleStateDirectory } from '../../../lib/role-state/role-state';
+import { savedStateDirectory } from '../../../lib/role-state/role-state';
 import { unfinishedImages } from '../../../lib/xcat/files/images';
 import { missingFiles, missingLines } from '../../../lib/xcat/files/missing';
 import { livedInFiles, writeFiles } from './lived-in-files';
@@ -65,7 +65,7 @@ test("a backup contains all of the site's own files, and reports what it leaves 
   );
   t.equal(members('boot.tar').length, 19);
   t.match(
-    leftOutLines(siteFiles.leftOut).map((line) => line.replace(site.top, 'TOP')),
+    excludedPathLines(siteFiles.leftOut).map((line) => line.replace(site.top, 'TOP')),
     [
       /^left out: TOP\/install\/images\/g\[p\]u: image gpu \(genimage, packimage\), 1\d\d KiB$/,
       /^left out: TOP\/install\/rhels9\/x86_64: installation media \(copycds\), [23]\d\d KiB$/,
@@ -93,7 +93,7 @@ test("a restore copies only installation media and images from the node's local 
   const { siteFiles, target } = await backUp(t, site);
   const restored = async (xcatVersion: string) => {
     const directory = join(top, xcatVersion);
-    writeFiles(roleStateDirectory(directory), {
+    writeFiles(savedStateDirectory(directory), {
       'site.json': JSON.stringify({ installDirectory: install, tftpDirectory: tftp }),
     });
     const old = [

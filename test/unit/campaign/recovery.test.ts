@@ -1,5 +1,5 @@
 import { type Test, test } from 'tap';
-import { xcatdTitles } from '../../../lib/services/xcatd/service';
+import { xcatdPsTitles } from '../../../lib/services/xcatd/service';
 import { bannedResources } from '../../campaign/bans';
 import type { Observation } from '../../cluster/clients/observer';
 import type { Site } from '../../cluster/support/site';
@@ -7,7 +7,7 @@ import type { Site } from '../../cluster/support/site';
 /** Waits, on a fake clock, for a pair whose node mn1 has lost its power. It serves from `takeoverAt` on, or as soon as mn1 is back. */
 async function recover(t: Test, { takeoverAt = Number.POSITIVE_INFINITY, quorate = 'Yes' }) {
   const { waitForRecovery } = t.mockRequire<typeof import('../../campaign/recovery')>('../../campaign/recovery', {
-    '../../lab/insight': { suspendedPrograms: () => [], processTitles: () => xcatdTitles },
+    '../../lab/insight': { suspendedPrograms: () => [], processTitles: () => xcatdPsTitles },
   });
   let now = 0;
   let bootedAt: number | undefined;

@@ -265,12 +265,12 @@ test('group-registered reports a problem if the node is set up but the cluster h
 test('the facts are dated when the last has been read, so that no report read meanwhile lies in the future', async (t) => {
   const atStart = await goodFacts({ now: new Date(0) });
   let lastRead = 0;
-  const answersTo = async () => {
+  const runQueries = async () => {
     lastRead = Date.now();
     return atStart;
   };
   const { gatherSiteFacts } = t.mockRequire('../../../lib/check/inspect', {
-    '../../../lib/inspection/fact': { ...require('../../../lib/inspection/fact'), answersTo },
+    '../../../lib/inspection/fact': { ...require('../../../lib/inspection/fact'), runQueries },
   });
   t.ok((await gatherSiteFacts()).now.getTime() >= lastRead);
 });

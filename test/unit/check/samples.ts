@@ -5,7 +5,7 @@ import { withAdvice } from '../../../lib/cli/check';
 import { buildModel, tuningProperties } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import type { Cluster } from '../../../lib/inspection/facts/cluster';
-import type { Forecast, Loss, SimulationResult } from '../../../lib/inspection/facts/forecast';
+import type { NodeLoss, Simulation, SimulationResult } from '../../../lib/inspection/facts/forecast';
 import { configuredSettings } from '../../../lib/inspection/facts/settings';
 import { toolFacts } from '../../../lib/inspection/facts/tools';
 import { clusterNodes, parseCib, primitives } from '../../../lib/pacemaker/cib';
@@ -77,7 +77,7 @@ export async function clusterOf({ cib = same, mon = same }: Edits = {}) {
 }
 
 /** A scheduler that starts everything, unless `outcome` says otherwise. test/conformance/takeover.ts has the real one. */
-export function moveForecast({ cib }: Cluster, outcome: Partial<SimulationResult> = {}): Forecast {
+export function moveForecast({ cib }: Cluster, outcome: Partial<SimulationResult> = {}): Simulation {
   const started = { group: undefined, role: 'Started', nodes: [], managed: true };
   const flags = { disabled: false, failed: false, blocked: false, pending: false };
   const resources = primitives(cib).map(({ attributes: { id = '' } }) => ({ id, ...started, ...flags }));
@@ -86,9 +86,9 @@ export function moveForecast({ cib }: Cluster, outcome: Partial<SimulationResult
 
 export function lossForecast(
   cluster: Cluster,
-  loss: Partial<Loss> = {},
+  loss: Partial<NodeLoss> = {},
   outcome: Partial<SimulationResult> = {},
-): Forecast {
+): Simulation {
   const node = cluster.situation.activeNode ?? '';
   return { ...moveForecast(cluster, outcome), loss: { node, votes: undefined, corosync: '', traits: {}, ...loss } };
 }

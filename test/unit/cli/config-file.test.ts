@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { parseSettings, settableOptions, trustProblem } from '../../../lib/cli/config-file';
+import { parseSettings, permissionProblem, settableOptions } from '../../../lib/cli/config-file';
 import { setupCommand } from '../../../lib/cli/setup';
 import { Refusal } from '../../../lib/runner/refusal';
 import { templates } from '../cluster/sources';
@@ -46,10 +46,11 @@ test('a malformed line is refused with its number and the reason', async (t) => 
 });
 
 test('the file is trusted only if nobody but root or the current user can write it', async (t) => {
-  t.equal(trustProblem({ uid: 0, mode: 0o100644 }, 0), undefined);
-  t.equal(trustProblem({ uid: 1000, mode: 0o100600 }, 1000), undefined);
-  t.match(trustProblem({ uid: 1000, mode: 0o100644 }, 0), /^belongs to user 1000/);
-  for (const mode of [0o100664, 0o100646]) t.match(trustProblem({ uid: 0, mode }, 0), /writable by group or others/);
+  t.equal(permissionProblem({ uid: 0, mode: 0o100644 }, 0), undefined);
+  t.equal(permissionProblem({ uid: 1000, mode: 0o100600 }, 1000), undefined);
+  t.match(permissionProblem({ uid: 1000, mode: 0o100644 }, 0), /^belongs to user 1000/);
+  for (const mode of [0o100664, 0o100646])
+    t.match(permissionProblem({ uid: 0, mode }, 0), /writable by group or others/);
 });
 
 test('an invalid key or value is reported with its line, and the command line overrides the file', async (t) => {

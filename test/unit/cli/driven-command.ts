@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type SwitchedPath, withEffect } from '../../../lib/cli/callers';
-import { Driver } from '../../../lib/cli/driver';
+import { type AffectedDir, affectedDirs } from '../../../lib/cli/callers';
+import { ChangeRunner } from '../../../lib/cli/driver';
 import { removalAsJson, removalPlanAsJson } from '../../../lib/cli/json';
 import { runChild } from '../../../lib/host/programs/child';
 import { run } from '../../../lib/host/programs/run';
@@ -15,7 +15,7 @@ import { runStage } from '../../../lib/runner/runner';
 const [directory = '', ...words] = process.argv.slice(2);
 const [events, go] = [join(directory, 'events'), join(directory, 'go')];
 const effect = (['ended', 'obstacle'] as const).find((one) => words.includes(one)) ?? 'left-behind';
-const switches: SwitchedPath[] = withEffect(effect, [join(directory, 'install')]);
+const switches: AffectedDir[] = affectedDirs(effect, [join(directory, 'install')]);
 const limitMs = 120_000;
 
 function note(event: string): void {
@@ -39,7 +39,7 @@ async function step(reporter: Reporter, stop: AbortSignal): Promise<void> {
   note(`children: ${children.map((child) => 'code' in child && child.code)}; interrupted: ${stop.aborted}`);
 }
 
-async function command(driver: Driver): Promise<void> {
+async function command(driver: ChangeRunner): Promise<void> {
   note(`planning in ${process.cwd()}`);
   if (words.includes('slow-plan')) await waitUntil(() => existsSync(go), Deadline.in(limitMs));
   // More than any pipe or terminal buffers.
@@ -59,7 +59,7 @@ async function command(driver: Driver): Promise<void> {
 }
 
 const flags = { yes: words.includes('yes'), json: words.includes('json'), dryRun: words.includes('dry-run') };
-void Driver.run('driven', flags, command).then(() => {
+void ChangeRunner.run('driven', flags, command).then(() => {
   note(`exit ${process.exitCode ?? 0}`);
   process.exit();
 });

@@ -2,7 +2,7 @@ import { type Test, test } from 'tap';
 import { ProgressReporter } from '../../../lib/cli/progress';
 import { waitingLine } from '../../../lib/cli/terminal';
 import { waitingFor } from '../../../lib/host/waiting';
-import { answersTo } from '../../../lib/inspection/fact';
+import { runQueries } from '../../../lib/inspection/fact';
 import { checkPlan } from '../../../lib/runner/runner';
 import { StepPlan } from '../../../lib/runner/step';
 
@@ -57,7 +57,7 @@ test('the waiting line is not shown until a prompt is answered', async (t) => {
 test('the waiting line names the pending fact or plan step, and drops a wait that has failed', async (t) => {
   const after = onTerminal(t);
   const slow = () => waitingFor('crm_mon', () => Promise.resolve().then(() => after(1000)));
-  t.match((await answersTo({ cluster: slow })).cluster, 'waiting for fact cluster; crm_mon ...');
+  t.match((await runQueries({ cluster: slow })).cluster, 'waiting for fact cluster; crm_mon ...');
   const [checked] = await checkPlan([{ id: 'data', check: async () => StepPlan.done(after(1000)) }], {});
   t.match(JSON.stringify(checked.finding), 'waiting for the plan of step data');
   await t.rejects(waitingFor('mn2', () => Promise.reject(new Error('refused'))));

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { deferredResults } from '../../../lib/cluster/state/failures';
+import { degradedFromAttributes } from '../../../lib/cluster/state/failures';
 import { parseCib } from '../../../lib/pacemaker/cib';
 
 test('the degraded attribute of a monitor whose interval has changed is ignored', async (t) => {
@@ -9,5 +9,7 @@ test('the degraded attribute of a monitor whose interval has changed is ignored'
       <nvpair name="xcatha-degraded-xcat-network-20000" value="former"/>
       <nvpair name="xcatha-degraded-xcat-network-60000" value="current"/>
     </node_state></status></cib>`);
-  t.strictSame(deferredResults(cib), [{ resource: 'xcat-network', interval: 60_000, node: 'mn1', reason: 'current' }]);
+  t.strictSame(degradedFromAttributes(cib), [
+    { resource: 'xcat-network', interval: 60_000, node: 'mn1', reason: 'current' },
+  ]);
 });

@@ -16,7 +16,7 @@ test("a run in which every part reaches its deadline still ends before its unit'
     [`${lib}/ocf/deadline`]: require(`${lib}/ocf/deadline`),
     'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
     [`${lib}/xcat/records/local-set`]: { isSetUp: () => true },
-    [`${lib}/xcat/attached`]: { attachedSet: () => undefined },
+    [`${lib}/xcat/attached`]: { usedDataSet: () => undefined },
     [`${lib}/readiness/messages`]: {
       readVerdicts: (deadline: Deadline) => exhaust(deadline).then(() => Promise.reject(new Error('too late'))),
     },
@@ -42,9 +42,9 @@ test('a node that has just become active waits for the first request of the pass
       'node:fs': { ...require('node:fs'), mkdirSync: () => {} },
       [`${lib}/host/clock`]: { uptimeSeconds: () => 1000 + activeSeconds },
       [`${lib}/xcat/records/local-set`]: { isSetUp: () => true },
-      [`${lib}/xcat/attached`]: { attachedSet: () => ({ since: 1000 }) },
+      [`${lib}/xcat/attached`]: { usedDataSet: () => ({ since: 1000 }) },
       [`${lib}/readiness/cache`]: {
-        recallState: () => ({ activeSince: 1000, nodes: polls < 3 ? {} : { mn2: { id: 'a', uptime: 1000 } } }),
+        loadCached: () => ({ activeSince: 1000, nodes: polls < 3 ? {} : { mn2: { id: 'a', uptime: 1000 } } }),
       },
       [`${lib}/readiness/messages`]: {
         readRequests: async () => {

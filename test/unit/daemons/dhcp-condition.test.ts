@@ -2,7 +2,7 @@ import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { dhcpConditionCode } from '../../../lib/daemons/dhcp-condition';
-import { runRole } from '../../../lib/daemons/roles';
+import { runInternalCommand } from '../../../lib/daemons/roles';
 import { takeLock } from '../../../lib/host/lock';
 import { lockFile } from '../../../lib/journal/journal';
 import { machine } from '../agents/machine';
@@ -52,7 +52,7 @@ test('the start condition corrects the DHCP configuration, and allows the start 
   const node = machine(t, { files: { '/etc/hosts': '', '/etc/dhcp/dhcpd.conf': 'next-server 10.0.0.1;\n' } });
   await node.run(vip, 'start', { ip: '10.0.0.100', hostname: 'mn' });
   const said: string[] = [];
-  const condition = () => runRole(['dhcp-condition', 'isc'], (text) => said.push(text));
+  const condition = () => runInternalCommand(['dhcp-condition', 'isc'], (text) => said.push(text));
   node.refuse('write /etc/dhcp/dhcpd.conf');
   t.equal(await condition(), 0);
   node.refuse(undefined);

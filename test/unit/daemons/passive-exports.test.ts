@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
-import { runRole } from '../../../lib/daemons/roles';
+import { runInternalCommand } from '../../../lib/daemons/roles';
 import { configuredExports, currentExports } from '../../../lib/host/exports';
 import { takeLock } from '../../../lib/host/lock';
 import { lockFile } from '../../../lib/journal/journal';
@@ -40,7 +40,7 @@ function upgradedNode(t: Test, lines: string) {
 /** One run of the timer. Returns what it has logged about NFS. The comparison fails, because there is no cluster to ask. */
 async function runTimer(): Promise<string[]> {
   const said: string[] = [];
-  await runRole(['compare'], (line) => said.push(line.trim())).catch(() => undefined);
+  await runInternalCommand(['compare'], (line) => said.push(line.trim())).catch(() => undefined);
   return said.filter((line) => line.startsWith('nfs'));
 }
 

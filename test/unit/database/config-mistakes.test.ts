@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { sharedMistake } from '../../../lib/database/config-mistakes';
+import { sharedConfigError } from '../../../lib/database/config-mistakes';
 import { findProcesses, killProcess } from '../../../lib/host/programs/processes';
 import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { Deadline } from '../../../lib/ocf/deadline';
@@ -16,7 +16,10 @@ function fixture(t: Test) {
   t.intercept(serverPathsOf('postgresql'), 'shared', { value: [join(top, 'shared')] });
   const file = join(top, 'shared', 'postgresql.conf');
   const said = `LOG:  invalid value for parameter "work_mem": "4 XB"\nFATAL:  configuration file "${file}" contains errors`;
-  return { file, mistake: () => inAction('monitor', () => sharedMistake('postgresql', said, Deadline.in(120_000))) };
+  return {
+    file,
+    mistake: () => inAction('monitor', () => sharedConfigError('postgresql', said, Deadline.in(120_000))),
+  };
 }
 
 test('the line of a rejected setting is looked up in the shared file', async (t) => {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { test } from 'tap';
-import { type DatabaseFacts, databaseTable, decide } from '../../../lib/database/diagnosis';
+import { type DatabaseFacts, diagnoseDatabase, diagnosisTable } from '../../../lib/database/diagnosis';
 import { exitReasons } from '../../../lib/ocf/exit-reasons';
 import { sourceTree } from '../support';
 
@@ -25,7 +25,7 @@ const anyFacts = fc.record({
 const seed = 20_240_607;
 
 function resultOf(facts: DatabaseFacts) {
-  const { row, id, message } = decide(facts) ?? {};
+  const { row, id, message } = diagnoseDatabase(facts) ?? {};
   return { code: row?.monitor ?? 0, start: row?.start, id, message };
 }
 
@@ -108,8 +108,8 @@ rule(
 );
 
 test('every row of the decision table is reachable, and gives exactly its listed exit reasons', async (t) => {
-  const diagnoses = fc.sample(anyFacts, { seed, numRuns: 5000 }).flatMap((facts) => decide(facts) ?? []);
-  for (const row of databaseTable) {
+  const diagnoses = fc.sample(anyFacts, { seed, numRuns: 5000 }).flatMap((facts) => diagnoseDatabase(facts) ?? []);
+  for (const row of diagnosisTable) {
     const given = [...new Set(diagnoses.filter((diagnosis) => diagnosis.row === row).map(({ id }) => id))];
     t.strictSame(given.sort(), (row.ids.length > 0 ? row.ids : evidence).toSorted(), row.when);
   }
@@ -118,7 +118,7 @@ test('every row of the decision table is reachable, and gives exactly its listed
 test('docs/design.md shows the same decision table as the code', async (t) => {
   const page = readFileSync(join(sourceTree, 'docs/design.md'), 'utf8');
   const shown = page.split('\n').filter((line) => /^\| .* \| \d+, and a start (waits|fails) \| .* \|$/.test(line));
-  const rows = databaseTable.map(({ when, monitor, start, ids }) => {
+  const rows = diagnosisTable.map(({ when, monitor, start, ids }) => {
     const reasons = ids.map((id) => `\`${id}\``).join(', ') || 'that of the problem';
     return `| ${when} | ${monitor}, and a start ${start} | ${reasons} |`;
   });

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { test } from 'tap';
 import type { BackupIndex } from '../../../lib/backup/format';
-import { dumpProblems } from '../../../lib/backup/restore/request';
+import { dumpVersionProblems } from '../../../lib/backup/restore/request';
 import { portableMariadbDump } from '../../../lib/database/dump-compatibility';
 import { run } from '../../../lib/host/programs/run';
 
@@ -33,7 +33,7 @@ test('a dump that the installed server cannot load is refused', async (t) => {
     writeFileSync(join(path, 'database.sql'), dump);
     const backup = { database, versions: { databaseVersion: saved } } as BackupIndex;
     const here = { xcatVersion: '2.19.0', distribution: 'debian 12', databaseVersion: installed };
-    return (await dumpProblems({ path, backup }, async () => ({ known: here }))).join();
+    return (await dumpVersionProblems({ path, backup }, async () => ({ known: here }))).join();
   };
   t.match(
     await problem('postgresql', '15', '14'),

@@ -3,10 +3,10 @@ import { test } from 'tap';
 import { locationsInOptions, locationsInVariables } from '../../../lib/database/mariadb/locations';
 import {
   type DatabaseLink,
-  filesOutside,
   linksBelow,
   locationsText,
-  selectOutside,
+  unsharedFiles,
+  unsharedLocations,
 } from '../../../lib/database/outside-files';
 import type { FileLocation } from '../../../lib/database/provision';
 import { Deadline } from '../../../lib/ocf/deadline';
@@ -19,7 +19,7 @@ function outside(
   links: readonly DatabaseLink[] = [],
   directory?: string,
 ): string[] {
-  return selectOutside(locations, links, { sharedPaths, directory }).map(({ what, path }) => `${path} ${what}`);
+  return unsharedLocations(locations, links, { sharedPaths, directory }).map(({ what, path }) => `${path} ${what}`);
 }
 
 function linked(targets: Readonly<Record<string, string>>, directory?: string): string[] {
@@ -105,7 +105,7 @@ test('SQLite data outside the shared paths is found through symbolic links and c
   });
   const found = async (name: string) =>
     locationsText(
-      await filesOutside(
+      await unsharedFiles(
         { engine: 'sqlite', sharedPaths, directory: join(top, name), isLocal: false },
         Deadline.in(60_000),
       ),

@@ -2,9 +2,14 @@ import { test } from 'tap';
 import { buildModel } from '../../../lib/cluster/configuration/model';
 import { render } from '../../../lib/cluster/configuration/render';
 import { registeredParameters } from '../../../lib/cluster/state/group';
-import { classifyMoves, noteConstraint } from '../../../lib/failover/constraint';
-import { destinations, type FailoverState, isAsWanted, opposingMoves } from '../../../lib/failover/failover-state';
-import type { Direction } from '../../../lib/failover/plan';
+import { classifyMoves, recordConstraint } from '../../../lib/failover/constraint';
+import {
+  conflictingMoves,
+  destinations,
+  type FailoverState,
+  isInTargetState,
+} from '../../../lib/failover/failover-state';
+import type { FailoverAction } from '../../../lib/failover/plan';
 import type { SimulationResult } from '../../../lib/inspection/facts/forecast';
 import { clusterNodes } from '../../../lib/pacemaker/cib';
 import { localTime } from '../../../lib/pacemaker/time';
@@ -43,18 +48,23 @@ async function situation(changes: Changes = {}): Promise<FailoverState> {
   };
 }
 
-function targets(found: FailoverState, direction: Direction, outcome: Partial<SimulationResult> = {}, force = false) {
+function targets(
+  found: FailoverState,
+  direction: FailoverAction,
+  outcome: Partial<SimulationResult> = {},
+  force = false,
+) {
   return destinations(found, direction, moveForecast(found, outcome), force);
 }
 
 const location = (id: string, node: string, score: string, rsc = 'g-xcat') =>
   `<rsc_location id="${id}" rsc="${rsc}" node="${node}" score="${score}"/>`;
 
-test('isAsWanted recognises when the node already has the requested role', async (t) => {
-  t.equal(isAsWanted(await situation(), 'activate'), true);
-  t.equal(isAsWanted(await situation(), 'deactivate'), false);
-  t.equal(isAsWanted(await situation({ node: 'mn2' }), 'activate'), false);
-  t.equal(isAsWanted(await situation({ node: 'mn2' }), 'deactivate'), true);
+test('isInTargetState recognises when the node already has the requested role', async (t) => {
+  t.equal(isInTargetState(await situation(), 'activate'), true);
+  t.equal(isInTargetState(await situation(), 'deactivate'), false);
+  t.equal(isInTargetState(await situation({ node: 'mn2' }), 'activate'), false);
+  t.equal(isInTargetState(await situation({ node: 'mn2' }), 'deactivate'), true);
 });
 
 test('--activate targets this node, and --deactivate any other eligible node', async (t) => {
@@ -195,7 +205,7 @@ test('another move conflicts only if it opposes the requested direction', async 
     [from('mn1'), 'deactivate', 0],
   ];
   for (const [constraints, direction, count] of cases) {
-    t.equal(opposingMoves(await situation({ constraints }), direction).length, count, `${constraints} ${direction}`);
+    t.equal(conflictingMoves(await situation({ constraints }), direction).length, count, `${constraints} ${direction}`);
   }
 });
 
@@ -207,7 +217,7 @@ test('a move constraint is left over if it has expired or if a killed command on
   t.same(targets(ran, 'deactivate'), ['mn2'], 'an expired ban excludes no node');
   const killed = withEnd('ban', 'mn1', '2026-11-25 12:50:00Z');
   t.equal((await situation({ constraints: killed })).others.length, 1, 'not created by this node');
-  noteConstraint({ resource: 'g-xcat', way: 'from', node: 'mn1' }, now - 600);
+  recordConstraint({ resource: 'g-xcat', way: 'from', node: 'mn1' }, now - 600);
   const noted = await situation({ constraints: killed });
   t.strictSame(noted.others, []);
   t.match(noted.leftovers, [{ node: 'mn1' }]);
@@ -221,13 +231,13 @@ test('--activate is refused on a node that already runs part of the group', asyn
   const partlyStarted = (text: string) =>
     text.replace(/(id="xcat-services"[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/, '$1 role="Stopped"$2>');
   const found = await situation({ status: partlyStarted });
-  t.equal(isAsWanted(found, 'activate'), false);
+  t.equal(isInTargetState(found, 'activate'), false);
   const { id, message } = await failureFrom(() => targets(found, 'activate'));
   t.equal(id, 'already-there');
   t.match(message, /^mn1 already has g-xcat, but xcat-services is Stopped there: wait .* crm resource cleanup g-xcat/);
   t.same(targets(found, 'deactivate'), ['mn2']);
   const failing = (text: string) => text.replace(/(id="xcat-services"[^>]*) failed="false"/, '$1 failed="true"');
   const failed = await situation({ status: failing });
-  t.equal(isAsWanted(failed, 'activate'), false);
+  t.equal(isInTargetState(failed, 'activate'), false);
   t.match(await failureFrom(() => targets(failed, 'activate')), { message: /xcat-services has failed there/ });
 });

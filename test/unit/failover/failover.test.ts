@@ -1,9 +1,9 @@
 import { test } from 'tap';
 import { conflictingOptions, givenOptionProblems } from '../../../lib/failover/failover';
-import { parametersOf } from '../../../lib/failover/without-pacemaker';
+import { agentParameters } from '../../../lib/failover/without-pacemaker';
 import { record } from '../setup/samples';
 
-const parameters = parametersOf(record);
+const parameters = agentParameters(record);
 
 test("the parameters of all members are derived from a node's record", async (t) => {
   const preset = { stall_timeout: '120s' };

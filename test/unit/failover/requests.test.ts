@@ -32,12 +32,13 @@ test('a move warns of the processes that it may end on the node to be stopped', 
     ['mn1', ['sleep (700)']],
     ['mn2', []],
   ]);
-  const { holdersWarning } = t.mockRequire('../../../lib/failover/requests', {
+  const { killedProcessesWarning } = t.mockRequire('../../../lib/failover/requests', {
     '../../../lib/pacemaker/attribute-records': { readRecords: async () => published },
   });
-  t.match(await holdersWarning(plan), /^on mn1, a move may end sleep \(700\), /);
-  for (const node of ['mn2', 'mn3']) t.equal(await holdersWarning({ stops: { node, isHere: false } }), undefined);
-  t.equal(await holdersWarning({}), undefined);
+  t.match(await killedProcessesWarning(plan), /^on mn1, a move may end sleep \(700\), /);
+  for (const node of ['mn2', 'mn3'])
+    t.equal(await killedProcessesWarning({ stops: { node, isHere: false } }), undefined);
+  t.equal(await killedProcessesWarning({}), undefined);
 });
 
 test('a wait that fails refuses the move, unless it is forced', async (t) => {

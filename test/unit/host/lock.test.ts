@@ -3,7 +3,7 @@ import fs, { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { test } from 'tap';
 import { takeLock, withLockOrTimeout } from '../../../lib/host/lock';
-import { identify } from '../../../lib/host/programs/processes';
+import { identityOf } from '../../../lib/host/programs/processes';
 import { Deadline } from '../../../lib/ocf/deadline';
 
 test('a lock is exclusive, and can be taken again after its release', async (t) => {
@@ -55,7 +55,7 @@ test('the lock of another running process is respected', async (t) => {
   const path = join(t.testdir(), 'lock');
   const other = spawn(process.execPath, ['-e', 'process.stdin.resume()']);
   t.teardown(() => other.kill());
-  writeFileSync(path, JSON.stringify(identify(other.pid)));
+  writeFileSync(path, JSON.stringify(identityOf(other.pid)));
   t.throws(() => takeLock(path), { message: `process ${other.pid} is still running on this node` });
 });
 

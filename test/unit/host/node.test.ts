@@ -8,27 +8,27 @@ import { test } from 'tap';
 import { uptimeSeconds } from '../../../lib/host/clock';
 import { readLocalFile } from '../../../lib/host/files/local-file';
 import { contentOf, scratchFile } from '../../../lib/host/files/scratch-file';
-import { listenersAmong, listeningPorts, whoListens } from '../../../lib/host/network/ports';
-import { commandLine, findProcesses, identify, stillRuns } from '../../../lib/host/programs/processes';
-import { bootId, forget, recall, remember } from '../../../lib/host/run-state';
+import { listenerPid, listenersOfPids, listeningPorts } from '../../../lib/host/network/ports';
+import { commandLine, findProcesses, identityOf, isAlive } from '../../../lib/host/programs/processes';
+import { bootId, dropState, loadState, storeState } from '../../../lib/host/run-state';
 import { parseClusterState } from '../../../lib/pacemaker/crm-mon';
-import { stateGuarantees } from '../../../lib/pacemaker/fencing/node-state';
+import { stateConfirms } from '../../../lib/pacemaker/fencing/node-state';
 import { waitUntil } from '../../lab/processes';
 
 test('run state is kept in a private file until it is forgotten', async (t) => {
   process.env.HA_RSCTMP = t.testdir({});
-  t.equal(recall('thing'), undefined);
-  remember('thing', { one: [1, 'a'] });
-  t.strictSame(recall('thing'), { one: [1, 'a'] });
-  remember('thing', 'other');
-  t.equal(recall('thing'), 'other');
+  t.equal(loadState('thing'), undefined);
+  storeState('thing', { one: [1, 'a'] });
+  t.strictSame(loadState('thing'), { one: [1, 'a'] });
+  storeState('thing', 'other');
+  t.equal(loadState('thing'), 'other');
   const directory = join(process.env.HA_RSCTMP, 'xcatha');
   t.strictSame(readdirSync(directory), ['thing.json']);
   t.equal(statSync(join(directory, 'thing.json')).mode & 0o777, 0o600);
   t.equal(statSync(directory).mode & 0o777, 0o700);
-  forget('thing');
-  forget('thing');
-  t.equal(recall('thing'), undefined);
+  dropState('thing');
+  dropState('thing');
+  t.equal(loadState('thing'), undefined);
 });
 
 test('a scratch file is unlinked, and a leftover of the same name does not interfere', async (t) => {
@@ -45,16 +45,16 @@ test('forget() also removes the temporary files of killed actions', async (t) =>
   await once(dead, 'exit');
   const left = { [`.thing.${dead.pid}`]: '{"one":', [`.scratch.${dead.pid}`]: '' };
   process.env.HA_RSCTMP = t.testdir({ xcatha: { ...left, '.thing.1': 'at work', 'other.json': '1' } });
-  forget('thing');
+  dropState('thing');
   t.strictSame(readdirSync(join(process.env.HA_RSCTMP, 'xcatha')).sort(), ['.thing.1', 'other.json']);
   process.env.HA_RSCTMP = t.testdir({});
-  t.doesNotThrow(() => forget('thing'), 'nothing was ever remembered');
+  t.doesNotThrow(() => dropState('thing'), 'nothing was ever remembered');
 });
 
 test('a truncated record is treated as absent', async (t) => {
   process.env.HA_RSCTMP = t.testdir({ xcatha: {} });
   writeFileSync(join(process.env.HA_RSCTMP, 'xcatha', 'thing.json'), '{"one":');
-  t.equal(recall('thing'), undefined);
+  t.equal(loadState('thing'), undefined);
 });
 
 test('readLocalFile returns undefined for a missing file, and throws on other errors', async (t) => {
@@ -80,16 +80,16 @@ test('a process is distinguished from a later one with the same pid', async (t) 
   const child = spawn('sleep', ['60'], { stdio: 'ignore' });
   const pid = child.pid ?? 0;
   await hasBegun(pid);
-  const known = identify(pid);
+  const known = identityOf(pid);
   t.ok(known);
-  t.equal(stillRuns(known ?? { pid, startTime: '' }), true);
-  t.equal(stillRuns({ pid, startTime: '1' }), false);
+  t.equal(isAlive(known ?? { pid, startTime: '' }), true);
+  t.equal(isAlive({ pid, startTime: '1' }), false);
   t.equal(commandLine(pid), 'sleep 60');
   t.ok(findProcesses((words) => words === 'sleep 60').includes(pid));
   child.kill('SIGKILL');
   await once(child, 'exit');
-  t.equal(stillRuns(known ?? { pid, startTime: '' }), false);
-  t.equal(identify(pid), undefined);
+  t.equal(isAlive(known ?? { pid, startTime: '' }), false);
+  t.equal(identityOf(pid), undefined);
   t.equal(commandLine(pid), '');
 });
 
@@ -127,22 +127,22 @@ test('the process that listens on a port is identified', async (t) => {
   await once(tcp, 'listening');
   const { port } = tcp.address() as { port: number };
   t.equal(listeningPorts().heldBy([1, process.pid], 'tcp', port), true);
-  t.equal(listeningPorts(listenersAmong([process.pid])).heldBy([process.pid], 'tcp', port), true);
+  t.equal(listeningPorts(listenersOfPids([process.pid])).heldBy([process.pid], 'tcp', port), true);
   const stranger = spawn('sleep', ['60']);
   t.equal(listeningPorts().heldBy([stranger.pid ?? 0], 'tcp', port), false, 'another process does not hold the port');
   t.equal(listeningPorts().heldBy([process.pid], 'udp', port), false, 'this process does not hold the UDP port');
-  t.equal(whoListens('tcp', port), process.pid);
+  t.equal(listenerPid('tcp', port), process.pid);
   stranger.kill();
   tcp.close();
   await once(tcp, 'close');
-  t.equal(whoListens('tcp', port), undefined);
+  t.equal(listenerPid('tcp', port), undefined);
 });
 
 test('a remembered listener is valid only while its socket is open', async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as { port: number };
-  const known = listenersAmong([process.pid, 0]).filter((listener) => listener.port === port);
+  const known = listenersOfPids([process.pid, 0]).filter((listener) => listener.port === port);
   t.match(known, [{ protocol: 'tcp', port, pid: process.pid, inode: /^socket:/ }]);
   t.equal(listeningPorts(known).has('tcp', port), true);
   t.equal(listeningPorts(known).has('udp', port), false);
@@ -160,23 +160,23 @@ function crmMon(fencing: string, online: string, unclean: string, root = 'pacema
 }
 
 test('a node is guaranteed to be dead only if it is offline and clean, and fencing is enabled', async (t) => {
-  t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
+  t.equal(stateConfirms(await crmMon('true', 'false', 'false'), 'mn2', 'dead'), true);
   t.equal(
-    stateGuarantees(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'),
+    stateConfirms(await crmMon('true', 'false', 'false', 'crm_mon'), 'mn2', 'dead'),
     true,
     'Pacemaker 3.0.2 and later',
   );
-  t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
-  t.equal(stateGuarantees(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
-  t.equal(stateGuarantees(await crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
-  t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
-  t.equal(stateGuarantees(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
+  t.equal(stateConfirms(await crmMon('true', 'true', 'false'), 'mn2', 'dead'), false, 'online');
+  t.equal(stateConfirms(await crmMon('true', 'false', 'true'), 'mn2', 'dead'), false, 'still to be fenced');
+  t.equal(stateConfirms(await crmMon('false', 'false', 'false'), 'mn2', 'dead'), false, 'no fencing');
+  t.equal(stateConfirms(await crmMon('true', 'false', 'false'), 'mn3', 'dead'), false, 'not of this cluster');
+  t.equal(stateConfirms(await parseClusterState('<pacemaker-result/>'), 'mn2', 'dead'), false);
 });
 
 test('a node is guaranteed not to run the resource only if it is a clean cluster node and fencing is enabled', async (t) => {
-  t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
-  t.equal(stateGuarantees(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
-  t.equal(stateGuarantees(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
-  t.equal(stateGuarantees(await crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
-  t.equal(stateGuarantees(await crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
+  t.equal(stateConfirms(await crmMon('true', 'true', 'false'), 'mn2', 'clear'), true, 'online');
+  t.equal(stateConfirms(await crmMon('true', 'false', 'false'), 'mn2', 'clear'), true, 'dead');
+  t.equal(stateConfirms(await crmMon('true', 'true', 'true'), 'mn2', 'clear'), false, 'still to be fenced');
+  t.equal(stateConfirms(await crmMon('false', 'true', 'false'), 'mn2', 'clear'), false, 'no fencing');
+  t.equal(stateConfirms(await crmMon('true', 'true', 'false'), 'mn3', 'clear'), false, 'not of this cluster');
 });

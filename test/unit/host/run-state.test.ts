@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { contentOf, scratchFile } from '../../../lib/host/files/scratch-file';
 import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-file';
-import { editNameFile } from '../../../lib/host/names/text-block';
-import { forget, ResourceMemory, remember, remembersWithPrefix } from '../../../lib/host/run-state';
+import { editLatin1File } from '../../../lib/host/names/text-block';
+import { dropState, hasStateWithPrefix, PerResourceState, storeState } from '../../../lib/host/run-state';
 
 /** A pid above the kernel's maximum, which no process can have. */
 const unusedPid = 5_000_000;
 
 function fixture(t: Test): string {
   process.env.HA_RSCTMP = t.testdir();
-  remember('value', 1);
+  storeState('value', 1);
   return join(process.env.HA_RSCTMP, 'xcatha');
 }
 
@@ -21,15 +21,15 @@ test('forget() removes the temporary files of killed actions, and keeps those of
   const left = [`.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${unusedPid}`, `.value.${unusedPid}`];
   const own = `.secret.04f03d3c-30c5-498e-9716-dcaf8d99d6b5.${process.pid}`;
   for (const name of [...left, own]) writeFileSync(join(directory, name), 'secret');
-  forget('value');
+  dropState('value');
   t.strictSame(readdirSync(directory), [own], 'the file of a running process is kept');
 });
 
 test('each resource of an agent has its own run state', async (t) => {
   const directory = fixture(t);
-  remember('vip', { text: 'of the version before' });
-  remember('vip-other', 'of another agent');
-  const memory = new ResourceMemory<{ readonly text: string }>('vip', 'xcat-vip', { text: 'string' });
+  storeState('vip', { text: 'of the version before' });
+  storeState('vip-other', 'of another agent');
+  const memory = new PerResourceState<{ readonly text: string }>('vip', 'xcat-vip', { text: 'string' });
   const texts = (exceptFor?: string) =>
     memory
       .all(exceptFor)
@@ -63,12 +63,12 @@ test('each resource of an agent has its own run state', async (t) => {
 
 test('run state with missing or mistyped fields is treated as absent', async (t) => {
   fixture(t);
-  const memory = new ResourceMemory<{ readonly ip: string; readonly nics: readonly string[] }>('vip', 'xcat-vip', {
+  const memory = new PerResourceState<{ readonly ip: string; readonly nics: readonly string[] }>('vip', 'xcat-vip', {
     ip: 'string',
     nics: 'list',
   });
   for (const damaged of [null, 'text', [], {}, { ip: '10.0.0.1' }, { ip: 1, nics: [] }, { ip: '', nics: {} }]) {
-    remember('vip', damaged);
+    storeState('vip', damaged);
     t.equal(memory.recall('xcat-vip'), undefined, JSON.stringify(damaged));
   }
   memory.remember('xcat-vip', { ip: '10.0.0.1', nics: [] });
@@ -91,8 +91,8 @@ test('a scratch file is unlinked, even if a leftover has the same name', async (
   t.equal(contentOf(file), 'text');
   closeSync(file);
   t.strictSame(readdirSync(directory), ['value.json']);
-  t.ok(remembersWithPrefix('val'));
-  t.notOk(remembersWithPrefix('storage+'));
+  t.ok(hasStateWithPrefix('val'));
+  t.notOk(hasStateWithPrefix('storage+'));
 });
 
 test('a secret is read only from a private regular file, and a FIFO does not block', async (t) => {
@@ -112,6 +112,6 @@ test('editing a name service file preserves its bytes in any encoding', async (t
   const path = join(t.testdir(), 'resolv.conf');
   const bytes = Buffer.from([0x23, 0x20, 0xe4, 0x0d, 0x0a, 0xc3, 0xa4, 0x0a]);
   writeFileSync(path, bytes);
-  await editNameFile(path, (text) => `# ours\n${text}`);
+  await editLatin1File(path, (text) => `# ours\n${text}`);
   t.ok(readFileSync(path).equals(Buffer.concat([Buffer.from('# ours\n'), bytes])));
 });

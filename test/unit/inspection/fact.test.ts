@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { findingOf } from '../../../lib/check/inspect';
 import { ok } from '../../../lib/findings/finding';
-import { answersTo, fact, NotApplicable, once, valueIfKnown, valueOrSkip } from '../../../lib/inspection/fact';
+import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../../lib/inspection/fact';
 import { goodFacts } from '../check/samples';
 
 test('a fact is gathered on first use, and only once', async (t) => {
@@ -11,12 +11,12 @@ test('a fact is gathered on first use, and only once', async (t) => {
     return 'seen';
   });
   t.equal(calls, 0);
-  t.same(await answersTo({ one: ask, other: async () => (await ask()).length }), { one: 'seen', other: 4 });
+  t.same(await runQueries({ one: ask, other: async () => (await ask()).length }), { one: 'seen', other: 4 });
   t.equal(calls, 1);
 });
 
 test('a fact that cannot be gathered keeps the reason', async (t) => {
-  const { found, failed } = await answersTo({
+  const { found, failed } = await runQueries({
     found: fact(() => 7),
     failed: fact((): number => {
       throw new Error('the storage hangs');

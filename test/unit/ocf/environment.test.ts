@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { Deadline, waitUntil } from '../../../lib/ocf/deadline';
-import { actionBudget, readEnvironment } from '../../../lib/ocf/dispatch';
+import { actionBudgetMs, readEnvironment } from '../../../lib/ocf/dispatch';
 import { fakeClock } from '../fake-clock';
 
 test('a monitor without an interval is a probe; other actions never are', async (t) => {
@@ -32,11 +32,11 @@ test('instance, node, timeout and exit reason prefix are read from the environme
 
 test("an action's time budget is shorter than Pacemaker's timeout", async (t) => {
   const advertised = [{ name: 'start', timeout: 90 }] as const;
-  t.equal(actionBudget('start', 20_000, advertised), 19_000);
-  t.equal(actionBudget('start', 600_000, advertised), 570_000, 'a long timeout leaves a margin of 5%');
-  t.equal(actionBudget('start', 600, advertised), 300, 'never less than half');
-  t.equal(actionBudget('start', undefined, advertised), 85_500, 'by hand: the advertised limit');
-  t.equal(actionBudget('stop', undefined, advertised), 19_000, 'by hand, and not advertised');
+  t.equal(actionBudgetMs('start', 20_000, advertised), 19_000);
+  t.equal(actionBudgetMs('start', 600_000, advertised), 570_000, 'a long timeout leaves a margin of 5%');
+  t.equal(actionBudgetMs('start', 600, advertised), 300, 'never less than half');
+  t.equal(actionBudgetMs('start', undefined, advertised), 85_500, 'by hand: the advertised limit');
+  t.equal(actionBudgetMs('stop', undefined, advertised), 19_000, 'by hand, and not advertised');
 });
 
 test('a deadline gives the remaining time, caps a timeout, and can reserve time for later', async (t) => {

@@ -27,63 +27,63 @@ function simulated(t: Test) {
 }
 
 test('a degraded result is deferred only while the monitor is pending, and its reason is published', async (t) => {
-  const { cluster, deferDegraded, monitorOfAttribute } = simulated(t);
-  t.equal(await deferDegraded(monitor, '[storage-full] /srv/données', deadline), true);
+  const { cluster, publishDegraded, parseDegradedAttribute } = simulated(t);
+  t.equal(await publishDegraded(monitor, '[storage-full] /srv/données', deadline), true);
   t.same([...cluster.attributes], [[name, '[storage-full] /srv/donn?es']]);
-  t.same(monitorOfAttribute(name), { resource: 'xcat-network', interval: 20_000 });
+  t.same(parseDegradedAttribute(name), { resource: 'xcat-network', interval: 20_000 });
   cluster.isPending = false;
-  t.equal(await deferDegraded(monitor, 'reason', deadline), false);
+  t.equal(await publishDegraded(monitor, 'reason', deadline), false);
 });
 
 test('a degraded result is not deferred if its reason cannot be published', async (t) => {
-  const { cluster, deferDegraded } = simulated(t);
+  const { cluster, publishDegraded } = simulated(t);
   cluster.answers = false;
-  t.equal(await deferDegraded(monitor, 'reason', deadline), false);
+  t.equal(await publishDegraded(monitor, 'reason', deadline), false);
 });
 
 test('no program is started for a healthy monitor', async (t) => {
-  const { cluster, withdrawDegraded } = simulated(t);
-  await withdrawDegraded(monitor, deadline);
+  const { cluster, unpublishDegraded } = simulated(t);
+  await unpublishDegraded(monitor, deadline);
   t.same(cluster.ran, []);
 });
 
 test('a monitor withdraws its own reason, a stop withdraws all, and a failed withdrawal is retried', async (t) => {
-  const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
+  const { cluster, publishDegraded, unpublishDegraded } = simulated(t);
   const deep = { ...monitor, interval: 60_000 };
-  for (const each of [monitor, deep]) await deferDegraded(each, 'reason', deadline);
-  await withdrawDegraded(deep, deadline);
+  for (const each of [monitor, deep]) await publishDegraded(each, 'reason', deadline);
+  await unpublishDegraded(deep, deadline);
   t.same([...cluster.attributes.keys()], [name]);
   cluster.answers = false;
-  await withdrawDegraded(monitor, deadline);
+  await unpublishDegraded(monitor, deadline);
   cluster.answers = true;
-  await withdrawDegraded({ ...monitor, interval: 0 }, deadline);
+  await unpublishDegraded({ ...monitor, interval: 0 }, deadline);
   t.equal(cluster.attributes.size, 0);
 });
 
 test('no program is started after the reporting deadline, and the next monitor updates the attribute', async (t) => {
-  const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
-  t.equal(await deferDegraded(monitor, 'reason', Deadline.in(0)), false);
+  const { cluster, publishDegraded, unpublishDegraded } = simulated(t);
+  t.equal(await publishDegraded(monitor, 'reason', Deadline.in(0)), false);
   t.strictSame(cluster.ran, []);
-  await deferDegraded(monitor, 'reason', deadline);
+  await publishDegraded(monitor, 'reason', deadline);
   cluster.ran.length = 0;
-  await withdrawDegraded(monitor, Deadline.in(0));
+  await unpublishDegraded(monitor, Deadline.in(0));
   t.strictSame(cluster.ran, []);
-  await withdrawDegraded(monitor, deadline);
+  await unpublishDegraded(monitor, deadline);
   t.equal(cluster.attributes.size, 0);
 });
 
 test('a reason is not published if the deadline passes during the CIB query', async (t) => {
-  const { cluster, deferDegraded } = simulated(t);
+  const { cluster, publishDegraded } = simulated(t);
   const untilAsked = Object.assign(Deadline.in(600_000), { passed: () => cluster.ran.length > 0 });
-  t.equal(await deferDegraded(monitor, 'reason', untilAsked), false);
+  t.equal(await publishDegraded(monitor, 'reason', untilAsked), false);
   t.strictSame(cluster.ran, ['cibadmin']);
 });
 
 test('a monitor that is not pending publishes each new cause once, and again after a recovery', async (t) => {
-  const { cluster, deferDegraded, withdrawDegraded } = simulated(t);
+  const { cluster, publishDegraded, unpublishDegraded } = simulated(t);
   cluster.isPending = false;
   const published = async (reason: string) => {
-    t.equal(await deferDegraded(monitor, reason, deadline), false);
+    t.equal(await publishDegraded(monitor, reason, deadline), false);
     return cluster.attributes.get(name);
   };
   t.equal(await published('http waits for 5 s'), 'http waits for 5 s');
@@ -92,7 +92,7 @@ test('a monitor that is not pending publishes each new cause once, and again aft
   t.equal(await published('tftp is down'), 'http waits for 5 s');
   cluster.answers = true;
   t.equal(await published('tftp is down'), 'tftp is down', 'a failed update is retried');
-  await withdrawDegraded(monitor, deadline);
+  await unpublishDegraded(monitor, deadline);
   t.equal(cluster.attributes.size, 0);
   t.equal(await published('tftp is down'), 'tftp is down');
 });
@@ -108,9 +108,9 @@ for (const [reason, isRewritten] of [
   ['2026-11-25 04:06:#.5# UTC [#] FATAL: the database system is starting up', false],
 ] as const) {
   test(`another number is ${isRewritten ? 'published' : 'ignored'} in "${reason.replaceAll('#', 'N')}"`, async (t) => {
-    const { cluster, deferDegraded } = simulated(t);
+    const { cluster, publishDegraded } = simulated(t);
     cluster.isPending = false;
-    for (const number of ['17', '42']) await deferDegraded(monitor, reason.replaceAll('#', number), deadline);
+    for (const number of ['17', '42']) await publishDegraded(monitor, reason.replaceAll('#', number), deadline);
     t.equal(cluster.attributes.get(name), reason.replaceAll('#', isRewritten ? '42' : '17'));
   });
 }

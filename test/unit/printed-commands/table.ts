@@ -2,15 +2,15 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { provisionFor } from '../../../lib/database/provisions';
-import { partProblem, signatureProblem } from '../../../lib/features/drbd/admission';
+import { provisionerFor } from '../../../lib/database/provisions';
+import { setupModeProblem, signatureProblem } from '../../../lib/features/drbd/admission';
 import { bootId } from '../../../lib/host/run-state';
 import { accountDifferences } from '../../../lib/inspection/facts/node-differences';
-import { unlistedFinding } from '../../../lib/inspection/rules/cluster';
+import { notInCorosyncFinding } from '../../../lib/inspection/rules/cluster';
 import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/mounts';
 import { resolverFinding } from '../../../lib/inspection/rules/names';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
-import { ownCopyFinding } from '../../../lib/readiness/comparison/own-copy-finding';
+import { passiveWritesFinding } from '../../../lib/readiness/comparison/own-copy-finding';
 import { dhcpWarning } from '../../../lib/setup/steps/attributes';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../check/drbd-samples';
@@ -54,7 +54,7 @@ function inGuide(page: string, part: string): string[] {
 
 export function ownCopyLines(files: readonly string[], count = files.length): string[] {
   const other = { node: 'mn2', ownCopy: { files, count, isSearched: true } };
-  return linesOf(ownCopyFinding({ own: { node: 'mn1' }, other, activeNode: 'mn1' }));
+  return linesOf(passiveWritesFinding({ own: { node: 'mn1' }, other, activeNode: 'mn1' }));
 }
 
 const written = ['/install/repo/new', "/install/repo/it's $both", '/install/repo/older', '/install/repo/same'];
@@ -178,7 +178,7 @@ export const rows: Readonly<Record<string, Row>> = {
   },
   'forgetting an unfinished set-up with --drbd': {
     source: { 'lib/features/drbd/admission.ts': ['cibadmin --delete'] },
-    print: () => linesOf(partProblem({ first: 'mn1', set: 'set-1', isReady: false }, { node: 'mn2' })),
+    print: () => linesOf(setupModeProblem({ first: 'mn1', set: 'set-1', isReady: false }, { node: 'mn2' })),
     on: 'mn2',
     prepare: writing({
       'state/xcatha-drbd-set': 'set-1',
@@ -216,7 +216,7 @@ export const rows: Readonly<Record<string, Row>> = {
   'removing a node from Pacemaker': {
     ...peerGone,
     source: { 'lib/inspection/rules/cluster.ts': ['crm_node --force --remove …'] },
-    print: () => linesOf(unlistedFinding('mn2')),
+    print: () => linesOf(notInCorosyncFinding('mn2')),
     effect: { calls: 'mn1: crm_node --force --remove mn2\n' },
   },
   'mounting the disk for the set-up': { ...mountByHand, print: () => linesOf(mountProblems(xfs, '/shared', [])[0]) },
@@ -297,7 +297,7 @@ export const rows: Readonly<Record<string, Row>> = {
         t,
         'mn2',
         { files: { '/lib/systemd/system/mariadb.service': '', '/var/lib/mariadb/mysql/db': '' } },
-        async () => linesOf(provisionFor('mariadb').missing('10.88.0.100')[0]),
+        async () => linesOf(provisionerFor('mariadb').missing('10.88.0.100')[0]),
       ),
     on: 'mn2',
     prepare: writing({ 'mn2/var/lib/mariadb/t': 'b', 'mn1/var/lib/mariadb/t': 'stock', 'mn1/var/lib/mysql/t': 'live' }),

@@ -2,9 +2,9 @@ import { chmodSync } from 'node:fs';
 import { deflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { readinessQuestions } from '../../../lib/readiness/facts';
+import { readinessFactQueries } from '../../../lib/readiness/facts';
 import { readVerdicts } from '../../../lib/readiness/messages';
-import { type Needs, readNeeds } from '../../../lib/readiness/needs';
+import { type Requirements, readRequirements } from '../../../lib/readiness/needs';
 import { machine } from '../agents/machine';
 
 // Every member of haclient can write node attributes.
@@ -23,7 +23,7 @@ const service = {
   ...{ name: 'postgresql', units: ['postgresql@15-main'], programs: ['/usr/bin/postgres'], users: [], groups: [] },
   sockets: [{ protocol: 'tcp', port: 5432, address: '*' }],
 } as const;
-const needs: Needs = {
+const needs: Requirements = {
   services: [service],
   versions: { xcatVersion: '2.17.0' },
   addresses: [],
@@ -33,7 +33,7 @@ const needs: Needs = {
 
 test('published requirements are ignored if they give a path or an option as a module, locale, unit or program', async (t) => {
   const publish = publisher(t);
-  t.strictSame(await readNeeds('mn2', publish(needs)), needs);
+  t.strictSame(await readRequirements('mn2', publish(needs)), needs);
   for (const change of [
     { modules: ['/tmp/code'] },
     { modules: ['..::..::tmp::code'] },
@@ -41,7 +41,7 @@ test('published requirements are ignored if they give a path or an option as a m
     { services: [{ ...service, units: ['--host=other'] }] },
     { services: [{ ...service, programs: ['--help'] }] },
   ])
-    t.equal(await readNeeds('mn2', publish({ ...needs, ...change })), undefined, JSON.stringify(change));
+    t.equal(await readRequirements('mn2', publish({ ...needs, ...change })), undefined, JSON.stringify(change));
 });
 
 test('ldd is not run on a program that another user could have placed', async (t) => {
@@ -50,7 +50,7 @@ test('ldd is not run on a program that another user could have placed', async (t
   chmodSync('/tmp/program', 0o755);
   const named = { ...needs, services: [{ ...service, units: [], programs: ['/tmp/program'] }] };
   const exchanged = { activeNode: 'mn2', needs: named, blocked: [], clockAhead: 0 };
-  await readinessQuestions(exchanged, undefined as never, undefined as never, Deadline.in(60_000)).programFaults();
+  await readinessFactQueries(exchanged, undefined as never, undefined as never, Deadline.in(60_000)).programFaults();
   t.strictSame(node.changes(), ['ldd /bin/true']);
 });
 

@@ -1,20 +1,20 @@
 import { test } from 'tap';
-import { checkNamed } from '../../../lib/check/inspect';
+import { checkById } from '../../../lib/check/inspect';
 import { operations } from '../../../lib/cluster/state/history';
-import { isTestDue } from '../../../lib/daemons/compare';
+import { isReadinessTestDue } from '../../../lib/daemons/compare';
 import { findingText } from '../../../lib/findings/finding';
-import { judgeComparison, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
+import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
 import type { Verdict } from '../../../lib/readiness/messages';
-import { type Needs, publicPorts, unknownNeeds } from '../../../lib/readiness/needs';
+import { publicPorts, type Requirements, unknownRequirements } from '../../../lib/readiness/needs';
 import { readinessRules } from '../../../lib/readiness/rules';
 import { minimumClockOffset } from '../../../lib/readiness/test';
-import { isExemptFromReporting, type Published, readinessOf, withoutFailedDrill } from '../../../lib/readiness/verdict';
+import { isExemptFromReporting, readinessOf, type Verdicts, withoutFailedDrill } from '../../../lib/readiness/verdict';
 import { drbdFacts } from '../check/drbd-samples';
 import { comparison } from '../check/reports';
 import { clusterOf, lossForecast, passiveFacts } from '../check/samples';
 
 const service = { programs: [], users: [], groups: [] };
-const needs: Needs = {
+const needs: Requirements = {
   services: [
     {
       ...service,
@@ -75,7 +75,7 @@ async function tested(changes: Partial<TestFacts> = {}) {
   };
   const asked: string[] = [];
   const questions = Object.entries(facts).map(([name, answer]) => [name, async () => asked.push(name) && answer]);
-  const reasons = await reasonsNotReady(Object.fromEntries(questions), checkNamed);
+  const reasons = await reasonsNotReady(Object.fromEntries(questions), checkById);
   return { asked, texts: reasons.map(findingText), reasons: reasons.map(({ id, evidence }) => `${id}: ${evidence}`) };
 }
 
@@ -189,8 +189,11 @@ test('conditions that cannot hinder a takeover do not affect readiness', async (
 });
 
 test('requirements that the active node could not determine are listed as not tested', async (t) => {
-  t.same(unknownNeeds({ ...needs, modules: [], locales: [] }), []);
-  t.same(unknownNeeds({ ...needs, locales: [], owners: undefined }), ['Perl modules', 'the owners of shared files']);
+  t.same(unknownRequirements({ ...needs, modules: [], locales: [] }), []);
+  t.same(unknownRequirements({ ...needs, locales: [], owners: undefined }), [
+    'Perl modules',
+    'the owners of shared files',
+  ]);
 });
 
 test('response time is not counted as clock offset', async (t) => {
@@ -214,27 +217,29 @@ const good: Verdict = {
 const fault = { id: 'room-here', severity: 'warning', evidence: 'full' } as const;
 
 test('a readiness test is due after its interval, sooner after a fault, and at once on request', async (t) => {
-  t.ok(isTestDue(undefined, [], 5));
+  t.ok(isReadinessTestDue(undefined, [], 5));
   t.same(
-    [1100, 1240].map((uptime) => isTestDue(good, ['a'], uptime)),
+    [1100, 1240].map((uptime) => isReadinessTestDue(good, ['a'], uptime)),
     [false, true],
   );
   t.same(
-    [1010, 1100].map((uptime) => isTestDue({ ...good, reasons: [fault] }, [], uptime)),
+    [1010, 1100].map((uptime) => isReadinessTestDue({ ...good, reasons: [fault] }, [], uptime)),
     [false, true],
   );
-  t.ok(isTestDue(good, ['a', 'new'], 1001));
+  t.ok(isReadinessTestDue(good, ['a', 'new'], 1001));
 });
 
 test('an incomplete comparison is repeated at once, and becomes a fault if it lasts', async (t) => {
-  for (const isCompared of [false, undefined]) t.ok(isTestDue({ ...good, isCompared }, ['a'], 1001));
-  t.notOk(isTestDue({ ...good, isCompared: false, reasons: [fault] }, ['a'], 1001));
+  for (const isCompared of [false, undefined]) t.ok(isReadinessTestDue({ ...good, isCompared }, ['a'], 1001));
+  t.notOk(isReadinessTestDue({ ...good, isCompared: false, reasons: [fault] }, ['a'], 1001));
   const pending = ['mn2 has not listed its files'];
-  const first = judgeComparison(pending, 1000);
+  const first = pendingComparisonResult(pending, 1000);
   t.same(first, { since: 1000, reasons: [], remarks: [`the hosts are not compared yet: ${pending}`] });
-  t.same(judgeComparison(pending, 1300, first.since), first);
-  t.match(judgeComparison(pending, 1480, first.since).reasons, [{ id: 'nodes-reporting', evidence: 'for 8 min: mn2' }]);
-  t.strictSame(judgeComparison([], 1480, first.since), { reasons: [], remarks: [] });
+  t.same(pendingComparisonResult(pending, 1300, first.since), first);
+  t.match(pendingComparisonResult(pending, 1480, first.since).reasons, [
+    { id: 'nodes-reporting', evidence: 'for 8 min: mn2' },
+  ]);
+  t.strictSame(pendingComparisonResult([], 1480, first.since), { reasons: [], remarks: [] });
 });
 
 test('a readiness result is valid until it expires, and a missing one is reported only if it was due', async (t) => {
@@ -243,7 +248,7 @@ test('a readiness result is valid until it expires, and a missing one is reporte
   const judged = (
     seconds: number,
     verdict?: Partial<Verdict>,
-    testing: Published['testing'] = ['mn1'],
+    testing: Verdicts['testing'] = ['mn1'],
     node = 'mn2',
   ) => {
     const verdicts = new Map(verdict && [['mn1', { ...good, at: start, activeAt: start, ...verdict }]]);

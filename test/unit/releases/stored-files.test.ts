@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent as services } from '../../../agents/xcat-services';
 import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import { agent as vip } from '../../../agents/xcat-vip';
-import { planOf } from '../../../lib/backup/restore/plan';
+import { setupOrRestorePlan } from '../../../lib/backup/restore/plan';
 import { registeredParameters } from '../../../lib/cluster/state/group';
 import { cleanUpAfterCrash } from '../../../lib/daemons/boot-cleanup';
 import { changedSinceSaved, restoreOriginalFiles } from '../../../lib/host/files/original-files';
@@ -11,14 +11,14 @@ import { Journal } from '../../../lib/journal/journal';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { noLog } from '../../../lib/ocf/log';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { roleStateIn } from '../../../lib/role-state/role-state';
+import { savedStateIn } from '../../../lib/role-state/role-state';
 import { Refusal } from '../../../lib/runner/refusal';
 import { savedConsoleServer } from '../../../lib/services/consoles';
-import { optionsKey, readOptions } from '../../../lib/setup/read-options';
+import { canonicalCommandLine, readOptions } from '../../../lib/setup/read-options';
 import { rollBack } from '../../../lib/setup/setup';
 import { readOwner } from '../../../lib/shared-data/owner';
 import { attachmentsOf, standardPaths } from '../../../lib/xcat/layout';
-import { localSet } from '../../../lib/xcat/records/local-set';
+import { localSetId } from '../../../lib/xcat/records/local-set';
 import { readManifest } from '../../../lib/xcat/records/manifest';
 import { nodeRecordFile } from '../../../lib/xcat/records/node-record';
 import { type Machine, machine } from '../agents/machine';
@@ -65,8 +65,8 @@ for (const release of releases) {
     t.strictSame(await readManifest('/shared', deadline), stored('/shared/.xcatha/manifest.json'));
     t.strictSame(await nodeRecordFile('/shared', 'mn1').read(deadline), stored('/shared/.xcatha/nodes/mn1.json'));
     t.strictSame(await readOwner('/shared', deadline), stored('/shared/.xcatha/owner.json'));
-    t.equal(localSet(), 'set-1');
-    t.equal(await savedConsoleServer(roleStateIn('/shared', deadline)), 'conserver');
+    t.equal(localSetId(), 'set-1');
+    t.equal(await savedConsoleServer(savedStateIn('/shared', deadline)), 'conserver');
   });
 
   test(`${release}: its journal has what a removal needs, and keeps it through another set-up`, async (t) => {
@@ -80,7 +80,7 @@ for (const release of releases) {
       attach: 'symlink',
     });
     t.match(journal, { node: 'mn1', mode: 'create', set: 'set-1', unfinished: false });
-    t.equal(journal && optionsKey(journal.options), optionsKey(options));
+    t.equal(journal && canonicalCommandLine(journal.options), canonicalCommandLine(options));
     const next = Journal.begin({ options, mode: 'join', node: 'mn1', set: 'set-1' }, journal);
     await next.note('services', { enabled: ['other'], running: [] });
     await next.complete();
@@ -144,7 +144,7 @@ for (const release of releases) {
     const node = machine(t, { files: { ...ownFiles, ...sharedFiles, [journalFile]: journal }, ...software });
     // That release did the steps of the first node in another order, on the node's own tables.
     const isRefused = release === '3e3a6b7';
-    const rollback = rollBack(planOf, recordingReporter());
+    const rollback = rollBack(setupOrRestorePlan, recordingReporter());
     if (isRefused) await t.rejects(rollback, /earlier version.*with that version/);
     else t.equal(await rollback, true);
     t.equal(node.files()[journalFile], isRefused ? journal : undefined);
@@ -162,7 +162,7 @@ test('a journal of 3e3a6b7 is recognised by its later steps if the address and h
     await t.test(step, async (t) => {
       const text = JSON.stringify({ ...journal, entries: [{ step, state: 'done', memo }] });
       const node = machine(t, { files: { [journalFile]: text } });
-      await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
+      await t.rejects(rollBack(setupOrRestorePlan, recordingReporter()), Refusal);
       t.equal(node.files()[journalFile], text);
     });
   }

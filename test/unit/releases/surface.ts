@@ -10,7 +10,7 @@ import { JsonReporter, planAsJson, removalAsJson, removalPlanAsJson, runAsJson }
 import { setupCommand } from '../../../lib/cli/setup';
 import { statusAsJson } from '../../../lib/cli/status';
 import { buildModel } from '../../../lib/cluster/configuration/model';
-import { scopeOf } from '../../../lib/cluster/configuration/render';
+import { templateScope } from '../../../lib/cluster/configuration/render';
 import { emptyLog } from '../../../lib/cluster/state/log';
 import type { AgentDefinition } from '../../../lib/ocf/agent';
 import { plan, removalPlan } from '../../../lib/setup/plan';
@@ -125,7 +125,7 @@ function templateVariables(): string[] {
   };
   const filesystem = { device: '/dev/sdb', type: 'xfs', options: 'noatime' };
   return [everything, { ...everything, filesystem }].flatMap((surroundings) => {
-    const scope = scopeOf(buildModel({ ip: '10.0.0.100', directory: '/shared' }, surroundings), 'crm');
+    const scope = templateScope(buildModel({ ip: '10.0.0.100', directory: '/shared' }, surroundings), 'crm');
     return members(scope).map((member) => `template ${member}`);
   });
 }

@@ -1,13 +1,13 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
-import { planOf, restorePlan } from '../../../lib/backup/restore/plan';
+import { restorePlan, setupOrRestorePlan } from '../../../lib/backup/restore/plan';
 import { Journal, type StepId } from '../../../lib/journal/journal';
 import { Refusal } from '../../../lib/runner/refusal';
 import { performSteps } from '../../../lib/runner/runner';
 import { type Step, StepPlan } from '../../../lib/runner/step';
 import { rollbackProblem } from '../../../lib/runner/used-data';
-import { running } from '../../../lib/services/running';
+import { startedState } from '../../../lib/services/running';
 import { rollBack } from '../../../lib/setup/setup';
 import { machine, type Program } from '../agents/machine';
 import { runAsSetup } from '../agents/trial';
@@ -55,7 +55,7 @@ function interrupted(t: Test, state: Interruption) {
   const mkdir: Program = (args) => void fs.mkdirSync(args.at(-1) ?? '', { recursive: true });
   const mv: Program = ([, from = '', to = '']) => void fs.renameSync(from, to);
   const node = machine(t, { files, programs: { rm, mkdir, mv, rmdir: () => undefined, ...state.programs } });
-  if (state.runsServices) t.capture(running, 'all', () => [{}]);
+  if (state.runsServices) t.capture(startedState, 'all', () => [{}]);
   return node;
 }
 
@@ -78,7 +78,7 @@ for (const [what, state] of Object.entries(used)) {
   test(`a rollback of the data is refused, and changes nothing, if ${what}`, async (t) => {
     const node = interrupted(t, state);
     const before = node.files();
-    await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
+    await t.rejects(rollBack(setupOrRestorePlan, recordingReporter()), Refusal);
     t.strictSame(node.files(), before);
   });
 }
@@ -108,7 +108,7 @@ const unused: Readonly<Record<string, Interruption>> = {
 for (const [what, state] of Object.entries(unused)) {
   test(`a rollback removes the manifest and then the files if ${what}`, async (t) => {
     const node = interrupted(t, state);
-    t.equal(await rollBack(planOf, recordingReporter()), true);
+    t.equal(await rollBack(setupOrRestorePlan, recordingReporter()), true);
     const removals = node.changes().filter((change) => /^(re)?move .*(manifest.json|etc\/xcat)$/.test(change));
     t.match(removals, [`remove ${manifestFile}`, 'move /shared/etc/xcat']);
     t.notOk(node.files()[table]);
@@ -118,7 +118,7 @@ for (const [what, state] of Object.entries(unused)) {
 test('a rollback keeps a copy of the files if the run has already attached them', async (t) => {
   const copies = async (t: Test, owner: object) => {
     const node = interrupted(t, { owner: { ...owner, bySetup: true } });
-    await rollBack(planOf, recordingReporter());
+    await rollBack(setupOrRestorePlan, recordingReporter());
     return Object.keys(node.files()).filter((path) => path.endsWith('/site.sqlite'));
   };
   await t.test('a copy is kept if the files were attached', async (t) =>
@@ -131,7 +131,7 @@ test('a rollback keeps a copy of the files if the run has already attached them'
 
 test("a rollback leaves the files that another node's restore has put there since", async (t) => {
   const node = interrupted(t, { owner: { ...claim, node: 'mn2', bySetup: true }, manifest: { unfinishedOn: 'mn2' } });
-  await rollBack(planOf, recordingReporter());
+  await rollBack(setupOrRestorePlan, recordingReporter());
   t.hasProps(node.files(), [table, manifestFile]);
 });
 
@@ -155,11 +155,15 @@ test('a resumed run that fails does not roll back data that the cluster has used
     run,
     /xcatd does not answer; not rolled back: .* to finish, run xcatha-setup restore \/backups\/one;/,
   );
-  await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
+  await t.rejects(rollBack(setupOrRestorePlan, recordingReporter()), Refusal);
   t.equal(node.files()[table], 'work');
 
   fs.rmSync('/shared', { recursive: true });
-  t.equal(await rollBack(planOf, recordingReporter()), true, 'once the data has been moved away, it is rolled back');
+  t.equal(
+    await rollBack(setupOrRestorePlan, recordingReporter()),
+    true,
+    'once the data has been moved away, it is rolled back',
+  );
 });
 
 test('a resumed restore does not overwrite tables that the cluster has used', async (t) => {
@@ -176,8 +180,8 @@ test('a rollback is allowed after the set-up has claimed the data, but not after
   const parameters = { directory: '/shared', links: '/etc/xcat' };
   await node.run(agent, 'start', parameters);
   await node.run(agent, 'stop', parameters);
-  await t.rejects(rollBack(planOf, recordingReporter()), Refusal);
+  await t.rejects(rollBack(setupOrRestorePlan, recordingReporter()), Refusal);
   await runAsSetup(agent, 'start', parameters);
   await runAsSetup(agent, 'stop', parameters);
-  t.equal(await rollBack(planOf, recordingReporter()), true);
+  t.equal(await rollBack(setupOrRestorePlan, recordingReporter()), true);
 });

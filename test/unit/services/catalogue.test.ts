@@ -1,11 +1,16 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { endStandstill, noteStandstill } from '../../../lib/host/standstill';
+import { clearStall, recordStall } from '../../../lib/host/standstill';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { retryUnderWay, runWithRetries } from '../../../lib/services/actions/with-retries';
+import { currentRetryText, runWithRetries } from '../../../lib/services/actions/with-retries';
 import { catalogue, serviceNames } from '../../../lib/services/catalogue';
-import { exceptProblem, requestedServices, serviceListProblem, servicesProblem } from '../../../lib/services/selection';
+import {
+  exceptParameterProblem,
+  requestedServices,
+  serviceListProblem,
+  servicesProblem,
+} from '../../../lib/services/selection';
 import { attachmentsOf, recordsDirectory } from '../../../lib/xcat/layout';
 import { fakeClock } from '../fake-clock';
 import { recordingLog, sourceTree } from '../support';
@@ -21,7 +26,7 @@ test('a start succeeds if the service comes up at the third attempt', async (t) 
   let tries = 0;
   const work = async () => {
     if (++tries < 3) throw new Error('not yet');
-    t.equal(retryUnderWay(), 'start named: try 2 of 5 failed: not yet', 'the retry is visible to status');
+    t.equal(currentRetryText(), 'start named: try 2 of 5 failed: not yet', 'the retry is visible to status');
   };
   await runWithRetries('start', 'named', work, retryContext);
   t.strictSame(retryContext.log.lines, [
@@ -29,7 +34,7 @@ test('a start succeeds if the service comes up at the third attempt', async (t) 
     'warning: start named: try 2 of 5 failed: not yet',
     'info: start named [Passed]',
   ]);
-  t.equal(retryUnderWay(), undefined);
+  t.equal(currentRetryText(), undefined);
 });
 
 test("after the last attempt, a start fails with that attempt's error", async (t) => {
@@ -47,11 +52,11 @@ test("after the last attempt, a start fails with that attempt's error", async (t
 });
 
 test('a start is not retried for a service that has stalled for stall_timeout', async (t) => {
-  t.teardown(() => endStandstill('named'));
+  t.teardown(() => clearStall('named'));
   let tries = 0;
   const work = async () => {
-    noteStandstill('named', '', ++tries * 70);
-    if (tries === 1) endStandstill('named');
+    recordStall('named', '', ++tries * 70);
+    if (tries === 1) clearStall('named');
     throw new Error('silent');
   };
   await t.rejects(runWithRetries('start', 'named', work, context()));
@@ -91,8 +96,8 @@ test('the services and except parameters select the services and are validated',
   for (const text of ['', 'xcatd', 'xcatd,named dhcpd']) t.equal(servicesProblem(text), undefined, text);
   t.match(servicesProblem('conserver goconserver'), /both console servers/);
   t.match(servicesProblem('network'), /unknown service "network"; there are xcatd, named/);
-  for (const text of ['', 'network', 'xcatd,consoles', 'ntp']) t.equal(exceptProblem(text), undefined, text);
-  t.match(exceptProblem('frobd'), /unknown service "frobd"; there are xcatd, named.*network, consoles/);
+  for (const text of ['', 'network', 'xcatd,consoles', 'ntp']) t.equal(exceptParameterProblem(text), undefined, text);
+  t.match(exceptParameterProblem('frobd'), /unknown service "frobd"; there are xcatd, named.*network, consoles/);
 });
 
 test('a service list accepts only known names', async (t) => {

@@ -4,7 +4,7 @@ import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
 import { withStallTimeout } from '../../../lib/host/standstill';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { askService } from '../../../lib/services/catalogue';
+import { sendHealthRequest } from '../../../lib/services/catalogue';
 import { unknownSite } from '../../../lib/xcat/client';
 
 // The web server stands for every service that has a request.
@@ -17,7 +17,10 @@ async function webServer(t: Test, serve: RequestListener) {
   t.teardown(close);
   const site = { ...unknownSite, master: '127.0.0.1', httpPort: server.address().port };
   const ask = (ms: number, stall_timeout = 120_000) =>
-    withStallTimeout({ monitor: () => askService('http', site, Deadline.in(ms)) }).monitor({ stall_timeout }, {});
+    withStallTimeout({ monitor: () => sendHealthRequest('http', site, Deadline.in(ms)) }).monitor(
+      { stall_timeout },
+      {},
+    );
   return { ask, close, site };
 }
 
@@ -36,7 +39,11 @@ test('a service that does not answer is reported as service-waits, and fails aft
     id: 'http-install',
     message: /^http hangs: no answer and no progress for \d+ s/,
   });
-  t.match(await askService('http', site, Deadline.in(120_000), 100), { id: 'http-install' }, 'or at a given limit');
+  t.match(
+    await sendHealthRequest('http', site, Deadline.in(120_000), 100),
+    { id: 'http-install' },
+    'or at a given limit',
+  );
 });
 
 test('an HTTP error or a refused connection fails at once', async (t) => {

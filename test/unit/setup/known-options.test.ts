@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { propertySetXml } from '../../../lib/cluster/property-set';
 import { parseCib } from '../../../lib/pacemaker/cib';
-import { completeOptionsFrom, takenText } from '../../../lib/setup/known-options';
-import { optionsKey, readOptions } from '../../../lib/setup/read-options';
+import { completeOptionsFrom, inheritedOptionsText } from '../../../lib/setup/known-options';
+import { canonicalCommandLine, readOptions } from '../../../lib/setup/read-options';
 import { parseCfgloc } from '../../../lib/xcat/cfgloc';
 import { sourceTree } from '../support';
 import { record } from './samples';
@@ -46,7 +46,7 @@ test('without an earlier set-up no option is inferred, not even the interface', 
 
 test("a first set-up takes the engine from cfgloc, but a given engine and that of the pair's data win", async (t) => {
   const first = { cib: await cibWith(), held, cfgloc: parseCfgloc('Pg:dbname=xcatdb;host=10.0.0.2|xcatadm|secret') };
-  t.same(completeOptionsFrom(usual, first).taken.map(takenText), [
+  t.same(completeOptionsFrom(usual, first).taken.map(inheritedOptionsText), [
     'taken from /etc/xcat/cfgloc: --database postgresql',
   ]);
   t.equal(completeOptionsFrom({ ...usual, database: 'sqlite' }, first).texts.database, 'sqlite');
@@ -57,7 +57,7 @@ test("a first set-up takes the engine from cfgloc, but a given engine and that o
 
 test('options are taken from a registered group, and explicit options override them', async (t) => {
   const cib = await cibWith(group({ nic: 'eth0', hostname: 'xcatmn', cidr_netmask: '32' }, { database: 'mariadb' }));
-  t.same(completeOptionsFrom({}, { cib, held }).taken.map(takenText), [
+  t.same(completeOptionsFrom({}, { cib, held }).taken.map(inheritedOptionsText), [
     "taken from the cluster's configuration: --shared-directory /shared --nic eth0 --vip 10.0.0.100 --hostname xcatmn --netmask 32 --database mariadb",
   ]);
   t.match(completeOptionsFrom({ database: 'sqlite', hostname: 'other' }, { cib, held }).texts, {
@@ -73,7 +73,10 @@ test('a host whose interface has another name does not inherit the interface opt
       cib: await cibWith(group(vip)),
       held: [address('eth0', '192.0.2.1'), address('ens3', '10.0.0.3')],
     };
-    t.equal(takenText(completeOptionsFrom({}, evidence).taken[1]), "taken from this node's addresses: --nic ens3");
+    t.equal(
+      inheritedOptionsText(completeOptionsFrom({}, evidence).taken[1]),
+      "taken from this node's addresses: --nic ens3",
+    );
   }
 });
 
@@ -93,7 +96,10 @@ test("options can be recovered from each release's journal, node record and reso
     const registered = await cibWith(recorded(release, 'resources.xml').replace(/<\?xml.*|<!--[\s\S]*?-->/g, ''));
     t.match(readOptions(completeOptionsFrom({}, { cib: registered, held }).texts), { ip: usual.ip }, 'the resources');
     const interrupted = JSON.parse(recorded(release, 'journal-interrupted.json')).options;
-    t.equal(optionsKey(readOptions(completeOptionsFrom({}, { interrupted, held }).texts)), optionsKey(interrupted));
+    t.equal(
+      canonicalCommandLine(readOptions(completeOptionsFrom({}, { interrupted, held }).texts)),
+      canonicalCommandLine(interrupted),
+    );
   }
 });
 
@@ -106,7 +112,7 @@ test('the second node gets the options that release e528c78 has left, and shows 
   const cib = await cibWith('', propertySetXml('xcatha-setup', values));
   const { texts, taken } = completeOptionsFrom({}, { cib, held });
   t.strictSame(texts, { ...usual, ...first });
-  t.match(takenText(taken[0]), /--fence mn1=fence_ipmilan --fence mn2=fence_ipmilan$/);
+  t.match(inheritedOptionsText(taken[0]), /--fence mn1=fence_ipmilan --fence mn2=fence_ipmilan$/);
   t.notOk(
     completeOptionsFrom({ fencing: false }, { cib, held }).texts.fences,
     'nothing that contradicts a given option',
@@ -124,7 +130,7 @@ test('--no-fencing is inferred from the registered cluster, not from the last ru
   t.equal(readOptions(completeOptionsFrom({}, { cib: await cibWith(group()), last, held }).texts).fencing, true);
   const off = '<cluster_property_set id="o"><nvpair name="stonith-enabled" value="false"/></cluster_property_set>';
   const cib = await cibWith(group(), off);
-  t.match(takenText(completeOptionsFrom({}, { cib, held }).taken[0]), /--no-fencing$/);
+  t.match(inheritedOptionsText(completeOptionsFrom({}, { cib, held }).taken[0]), /--no-fencing$/);
   t.equal(readOptions(completeOptionsFrom({ fences }, { cib, held }).texts).fencing, true);
   t.same(completeOptionsFrom(usual, { cib: await cibWith('', off), held }).taken, [], 'a first node has to ask for it');
 });

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { test } from 'tap';
 import { Journal } from '../../../lib/journal/journal';
-import { allowedNodes, needsActivation, notJoined } from '../../../lib/runner/membership';
+import { allowedNodes, needsActivation, pendingNodes } from '../../../lib/runner/membership';
 import { plan, removalPlan } from '../../../lib/setup/plan';
 import { options, record, sampleContext } from './samples';
 
@@ -77,12 +77,12 @@ test('only the first node is activated during the set-up, and only until the dea
   t.equal(needsActivation(sampleContext(path, { journal })), false);
 });
 
-test('notJoined lists the expected nodes that have not joined', async (t) => {
+test('pendingNodes lists the expected nodes that have not joined', async (t) => {
   const path = join(t.testdir(), 'journal.json');
-  t.same(notJoined(sampleContext(path)), ['mn2']);
-  t.same(notJoined(sampleContext(path, { records: [{ ...record, node: 'mn2' }] })), []);
-  t.same(notJoined(sampleContext(path, { nodes: ['mn1'] })), []);
-  t.same(notJoined(sampleContext(path, { node: 'mn2', records: [record] })), []);
+  t.same(pendingNodes(sampleContext(path)), ['mn2']);
+  t.same(pendingNodes(sampleContext(path, { records: [{ ...record, node: 'mn2' }] })), []);
+  t.same(pendingNodes(sampleContext(path, { nodes: ['mn1'] })), []);
+  t.same(pendingNodes(sampleContext(path, { node: 'mn2', records: [record] })), []);
 });
 
 test('the group is allowed on the nodes that are set up, unless the storage may have to move to the next one', async (t) => {
@@ -113,8 +113,8 @@ test('the deactivation warns of processes that block the unmount, and may end th
     [`../../../lib/${name}`]: { ...require(`../../../lib/${name}`), ...functions },
   });
   const { deactivate } = t.mockRequire('../../../lib/setup/steps/activation', {
-    ...stub('host/storage/disk-holders', { endangeredProcesses: async () => ['sleep (700)'] }),
-    ...stub('setup/steps/late-files', { awaitWritersOfCopy: async () => undefined }),
+    ...stub('host/storage/disk-holders', { processesToBeKilled: async () => ['sleep (700)'] }),
+    ...stub('setup/steps/late-files', { awaitSharedWriters: async () => undefined }),
     ...stub('local-services', { stopServices: async () => undefined }),
     ...stub('features/extra-vips/steps', { stopExtraVips: async () => undefined }),
     ...stub('cluster/change/agent-run', {

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { findingText } from '../../../lib/findings/finding';
-import type { HeldAddress } from '../../../lib/host/network/addresses';
-import { maskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/admission';
+import type { NicAddress } from '../../../lib/host/network/addresses';
+import { netmaskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/admission';
 import { Refusal } from '../../../lib/runner/refusal';
 import { preflight } from '../../../lib/setup/preflight';
 import { printed, recordingLog } from '../support';
@@ -22,7 +22,7 @@ test('missing templates are reported together with the other preflight problems'
   );
 });
 
-const held: readonly HeldAddress[] = [
+const held: readonly NicAddress[] = [
   { nic: 'lo', ip: '127.0.0.1', prefix: 8, label: 'lo' },
   { nic: 'eth0', ip: '10.0.0.1', prefix: 24, label: 'eth0' },
   { nic: 'eth1', ip: '192.168.1.1', prefix: 24, label: 'eth1' },
@@ -58,7 +58,7 @@ test("the node's own address is refused as the virtual address", async (t) => {
 });
 
 test('a virtual address that is already configured must have the right interface and prefix', async (t) => {
-  const vip = (nic: string, prefix: number): HeldAddress => ({ nic, ip: '10.0.0.100', prefix, label: undefined });
+  const vip = (nic: string, prefix: number): NicAddress => ({ nic, ip: '10.0.0.100', prefix, label: undefined });
   t.equal(printed(vipPlacementProblem)('10.0.0.100', 'eth0', undefined, [...held, vip('eth0', 24)]), undefined);
   t.match(
     printed(vipPlacementProblem)('10.0.0.100', 'eth0', undefined, [...held, vip('eth0', 32)]),
@@ -68,10 +68,10 @@ test('a virtual address that is already configured must have the right interface
 });
 
 test("a netmask gets a warning unless it is the network's or /32", async (t) => {
-  const vip = (prefix: number): HeldAddress => ({ nic: 'eth0', ip: '10.0.0.100', prefix, label: undefined });
+  const vip = (prefix: number): NicAddress => ({ nic: 'eth0', ip: '10.0.0.100', prefix, label: undefined });
   t.equal(printed(vipPlacementProblem)('10.0.0.100', 'eth0', '32', held), undefined);
   t.match(printed(vipPlacementProblem)('10.0.1.100', 'eth0', '32', held), /outside every network/);
-  t.equal(printed(maskWarning)(vip(24), held), undefined);
-  t.equal(printed(maskWarning)(vip(32), [...held, vip(32)]), undefined);
-  t.match(printed(maskWarning)(vip(16), held), /^--netmask \/16: eth0 has 10\.0\.0\.1\/24/);
+  t.equal(printed(netmaskWarning)(vip(24), held), undefined);
+  t.equal(printed(netmaskWarning)(vip(32), [...held, vip(32)]), undefined);
+  t.match(printed(netmaskWarning)(vip(16), held), /^--netmask \/16: eth0 has 10\.0\.0\.1\/24/);
 });

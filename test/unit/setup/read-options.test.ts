@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { fileSystemOf } from '../../../lib/cluster/configuration/storage';
 import type { OptionTexts } from '../../../lib/options';
 import { Refusal } from '../../../lib/runner/refusal';
-import { optionsKey, readOptions } from '../../../lib/setup/read-options';
+import { canonicalCommandLine, readOptions } from '../../../lib/setup/read-options';
 
 const good: OptionTexts = { directory: '/shared/', nic: 'eth0', ip: '10.0.0.100' };
 
@@ -99,7 +99,7 @@ test('all problems are reported at once, with control characters masked', async 
 });
 
 test('only options that affect the node decide whether a run can be resumed', async (t) => {
-  const keyOf = (texts: OptionTexts) => optionsKey(readOptions({ ...good, ...texts }));
+  const keyOf = (texts: OptionTexts) => canonicalCommandLine(readOptions({ ...good, ...texts }));
   t.equal(keyOf({}), '-p /shared -i eth0 -v 10.0.0.100 -t sqlite');
   t.equal(keyOf({}), keyOf({ fencing: false, after: 'fs' }));
   t.not(keyOf({}), keyOf({ ip: '10.0.0.101' }));

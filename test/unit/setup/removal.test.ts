@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { isReplaced, type RemovalState, removalProblem } from '../../../lib/inspection/rules/removal';
+import { isDataSetSuperseded, type RemovalState, removalProblem } from '../../../lib/inspection/rules/removal';
 import type { RemovalContext } from '../../../lib/runner/step';
 import { copyBack } from '../../../lib/setup/steps/copy-back';
 import { printed } from '../support';
@@ -95,12 +95,12 @@ test('a node whose data set was replaced can be removed only if its old data set
     ['the old set is being copied back', { active: undefined, registered: false, copyingBack: true }, false],
   ];
   for (const [name, change, replaced] of cases) {
-    t.equal(isReplaced({ ...back, ...change }), replaced, name);
+    t.equal(isDataSetSuperseded({ ...back, ...change }), replaced, name);
     t.equal(
       printed(removalProblem)({ ...back, ...change }) === undefined,
       replaced,
       `${name}: whether removal is allowed`,
     );
   }
-  t.notOk(isReplaced(here), 'the same set');
+  t.notOk(isDataSetSuperseded(here), 'the same set');
 });

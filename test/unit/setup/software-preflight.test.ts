@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { findingText } from '../../../lib/findings/finding';
-import { driverTool } from '../../../lib/inspection/facts/tools';
+import { dbiDriver } from '../../../lib/inspection/facts/tools';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type { SetupOptions } from '../../../lib/options';
 import { Refusal } from '../../../lib/runner/refusal';
@@ -73,7 +73,7 @@ test('one refusal names every package that this run needs', async (t) => {
 test('the database drivers have the right package names on Enterprise Linux and SLES', async (t) => {
   const on = (id: string) =>
     (['postgresql', 'mariadb'] as const).map((engine) =>
-      packageName(driverTool(engine, undefined).from, distributionOf({ id, like: [], version: '' })),
+      packageName(dbiDriver(engine, undefined).from, distributionOf({ id, like: [], version: '' })),
     );
   t.same(on('rocky'), ['perl-DBD-Pg', 'perl-DBD-MySQL']);
   t.same(on('sles'), ['perl-DBD-Pg', 'perl-DBD-mysql']);

@@ -7,9 +7,9 @@ import { SharedStorage } from '../../../lib/host/storage/storage';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { takeOwnership } from '../../../lib/shared-data/claim';
 import {
-  claimant,
-  claimantFor,
+  actionOwnerId,
   type OwnerRecord,
+  ownerIdOf,
   readOwner,
   releaseOwnership,
   renewOwnership,
@@ -19,7 +19,7 @@ import { manifestFile, readManifest } from '../../../lib/xcat/records/manifest';
 import { fakeClock } from '../fake-clock';
 import { compiledProgram, failureFrom, recordingLog } from '../support';
 
-const me = claimant('mn1');
+const me = ownerIdOf('mn1');
 const other: OwnerRecord = { node: 'mn2', boot: 'another boot', claim: 'c', state: 'held' };
 
 /** Creates a shared directory with an optional owner record, and helpers that act on it as mn1. */
@@ -98,7 +98,7 @@ test('a start by the cluster keeps waiting for a live owner, which may be about 
   const { shared, write, read, log, clock } = fixture(t, other);
   const heartbeat = join(shared, '.xcatha', 'owner.alive.mn2');
   for (let ms = 1000; ms < 40_000; ms += 1000) clock.after(ms, () => writeFileSync(heartbeat, `${ms}`));
-  const take = () => takeOwnership(shared, claimantFor('mn1'), 5000, Deadline.in(20_000), log);
+  const take = () => takeOwnership(shared, actionOwnerId('mn1'), 5000, Deadline.in(20_000), log);
   const failure = await failureFrom(take);
   t.equal(failure.id, 'owned');
   t.match(failure.message, /is owned by node mn2, which is alive/);
@@ -148,7 +148,7 @@ test('a renewal changes only the heartbeat', async (t) => {
 test("a takeover removes the previous owner's heartbeat file, so its next renewal fails with owner-lost", async (t) => {
   const { take, renew, shared } = fixture(t);
   await take(1000);
-  await takeOwnership(shared, claimant('mn2'), 50, Deadline.in(20_000), recordingLog());
+  await takeOwnership(shared, ownerIdOf('mn2'), 50, Deadline.in(20_000), recordingLog());
   const failure = await failureFrom(renew);
   t.equal(failure.id, 'owner-lost');
   t.match(failure.message, /is held by node mn2, expected held by mn1/);

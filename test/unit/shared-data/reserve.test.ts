@@ -2,8 +2,8 @@ import { test } from 'tap';
 import {
   type DiskSpace,
   isExhausted,
-  needsRootBlocks,
-  takeoverNeeds,
+  needsReservedBlocks,
+  spaceForTakeover,
   wantedReserve,
 } from '../../../lib/shared-data/reserve';
 
@@ -18,7 +18,7 @@ function diskSpace(sizeBytes: number, bytes: number, changes: Partial<DiskSpace>
 test('the reserve covers several takeovers, and never takes the space that a takeover needs', async (t) => {
   for (const database of ['sqlite', 'postgresql'] as const) {
     for (const size of [gib, 100 * gib, 10_000 * gib]) {
-      const needs = takeoverNeeds(diskSpace(size, 0), database).bytes;
+      const needs = spaceForTakeover(diskSpace(size, 0), database).bytes;
       t.ok(
         wantedReserve(diskSpace(size, Math.min(size, 20 * gib)), database).bytes >= 8 * needs,
         `${database}, ${size}`,
@@ -47,7 +47,7 @@ test('a disk without free blocks or inodes counts as exhausted for a database se
 
 test("the database may use root's reserved blocks only on ext4, and only if it would lack space", async (t) => {
   const onlyForRoot = { type: 'ext2/ext3', freeUserBytes: 0 };
-  t.ok(needsRootBlocks(diskSpace(gib, 30 * mib, onlyForRoot), 'postgresql'));
-  t.notOk(needsRootBlocks(diskSpace(gib, 500 * mib, { ...onlyForRoot, freeUserBytes: 450 * mib }), 'postgresql'));
-  t.notOk(needsRootBlocks(diskSpace(gib, 0), 'postgresql'));
+  t.ok(needsReservedBlocks(diskSpace(gib, 30 * mib, onlyForRoot), 'postgresql'));
+  t.notOk(needsReservedBlocks(diskSpace(gib, 500 * mib, { ...onlyForRoot, freeUserBytes: 450 * mib }), 'postgresql'));
+  t.notOk(needsReservedBlocks(diskSpace(gib, 0), 'postgresql'));
 });

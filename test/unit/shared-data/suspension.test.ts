@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { parseDrbdStates } from '../../../lib/host/storage/drbd';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { whyWritesWait } from '../../../lib/shared-data/suspension';
+import { whyDrbdBlocksWrites } from '../../../lib/shared-data/suspension';
 import { fakeClock } from '../fake-clock';
 
 const state = ({ role = 'Primary', suspended = 'no', connection = 'Connected', pending = 0, sent = 0 }) =>
@@ -13,7 +13,9 @@ const frozen = { suspended: 'fencing', connection: 'Connecting' };
 
 /** Why writes wait while DRBD goes through these states, one each second. */
 function reason(states: Parameters<typeof state>[0][], limitMs = 19_000) {
-  return whyWritesWait(Deadline.in(limitMs), async () => state((states.length > 1 ? states.shift() : states[0]) ?? {}));
+  return whyDrbdBlocksWrites(Deadline.in(limitMs), async () =>
+    state((states.length > 1 ? states.shift() : states[0]) ?? {}),
+  );
 }
 
 test('a storage delay is attributed to DRBD while it waits for a lost peer', async (t) => {

@@ -2,13 +2,13 @@ import type { CheckFacts } from '../../../lib/check/inspect';
 import { buildStatusReport } from '../../../lib/check/status/report';
 import { describeResults } from '../../../lib/cli/check';
 import { describeStatus } from '../../../lib/cli/status';
-import type { Notice } from '../../../lib/cluster/state/log';
+import type { LogEvent } from '../../../lib/cluster/state/log';
 import { type Finding, mergeFindings, problem, warning } from '../../../lib/findings/finding';
 import { remedy } from '../../../lib/findings/remedy';
 import { valueOrSkip } from '../../../lib/inspection/fact';
 import { takeoverChecks } from '../../../lib/readiness/comparison/checks';
 import { readinessOf } from '../../../lib/readiness/verdict';
-import { policyObstacle } from '../../../lib/services/xcatd/policy';
+import { policyDenialCause } from '../../../lib/services/xcatd/policy';
 import { drbdFacts, fenced } from '../check/drbd-samples';
 import { comparison, listing } from '../check/reports';
 import { checked, goodFacts, lossForecast, passiveFacts } from '../check/samples';
@@ -31,7 +31,7 @@ interface Situation {
   readonly cib?: readonly Edit[];
   readonly mon?: readonly Edit[];
   /** What Pacemaker has logged; by default, the set-up. */
-  readonly notices?: readonly Omit<Notice, 'exact'>[];
+  readonly notices?: readonly Omit<LogEvent, 'exact'>[];
   /** The problem of each service that has one. */
   readonly faults?: Readonly<Record<string, string>>;
   readonly facts?: (usual: CheckFacts) => Partial<CheckFacts>;
@@ -152,7 +152,7 @@ export const situations: readonly Situation[] = [
     cib: [(text) => text.replace('</cluster_property_set>', '<nvpair name="maintenance-mode" value="true"/>$&')],
     mon: [
       node('mn2', { online: false, expected_up: false }),
-      // The role that clusterSituation gives an unmanaged resource whose node has left.
+      // The role that readClusterStatus gives an unmanaged resource whose node has left.
       (text) => text.replace(/(id="xcat-\w+"[^>]*) role="Started"/g, '$1 role="Unknown"'),
       (text) => text.replace('maintenance-mode="false"', 'maintenance-mode="true"'),
       (text) => text.replaceAll('managed="true"', 'managed="false"'),
@@ -210,7 +210,7 @@ export const situations: readonly Situation[] = [
     'xcatd',
     'xcat-services',
     'policy-denies',
-    policyObstacle([{ priority: '1', name: 'root', rule: 'deny' }]),
+    policyDenialCause([{ priority: '1', name: 'root', rule: 'deny' }]),
   ),
   brokenService(
     'the console server has died',

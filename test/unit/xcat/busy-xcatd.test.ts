@@ -15,7 +15,7 @@ function silentXcatd(t: Test, changes = {}) {
     isBlocked: (_second: number) => false,
     work: (_pid: number, _second: number) => 0,
     isRunnable: (_pid: number, _second: number) => false,
-    isStorageWaiting: (_second: number) => false,
+    hasPendingStorageRequest: (_second: number) => false,
     drivers: ['Pg'],
     /** By how much our own process is held up in a sample, ms. */
     stallMs: (_second: number) => 0,
@@ -45,9 +45,9 @@ function silentXcatd(t: Test, changes = {}) {
   };
   const standstill = t.mockRequire('../../../lib/host/standstill', {
     '../../../lib/host/run-state': {
-      recall: (name) => state.get(name),
-      remember: (name, value) => state.set(name, value),
-      forget: (name) => state.delete(name),
+      loadState: (name) => state.get(name),
+      storeState: (name, value) => state.set(name, value),
+      dropState: (name) => state.delete(name),
     },
     '../../../lib/host/clock': { uptimeSeconds: second },
   });
@@ -59,21 +59,21 @@ function silentXcatd(t: Test, changes = {}) {
       runningAction: () => (world.isCommand ? undefined : { name: 'monitor' }),
     },
     '../../../lib/xcat/attached': {
-      attachedSet: () => undefined,
-      isStorageWaiting: () => world.isStorageWaiting(second()),
+      usedDataSet: () => undefined,
+      hasPendingStorageRequest: () => world.hasPendingStorageRequest(second()),
     },
-    '../../../lib/host/network/ports': { listenersAmong: () => [], hasUnixClients: () => world.isBlocked(second()) },
+    '../../../lib/host/network/ports': { listenersOfPids: () => [], hasUnixClients: () => world.isBlocked(second()) },
     '../../../lib/host/programs/processes': {
       ...processes,
       findProcesses: (matches) => titles().flatMap(([pid, title]) => (matches(title) ? [pid] : [])),
       allProcesses: () => [main, worker, server],
-      withoutChildren: (pids) => pids,
+      topLevelPids: (pids) => pids,
       programName: (pid) => (pid === server ? 'postgres' : 'perl'),
       mappedFiles: () => world.drivers.map((name) => `/usr/lib64/perl5/vendor_perl/auto/DBD/${name}/${name}.so`),
-      hasThreadIn: (pid) => world.isRunnable(pid, second()),
+      anyThreadIs: (pid) => world.isRunnable(pid, second()),
       // Idle, it wakes up twice a minute, and for each of our requests.
-      sleepCount: () => (world.isPolling ? 10 * second() : Math.floor(second() / 30) + attempts),
-      workDone: (pid) => world.work(pid, second()),
+      voluntarySwitches: () => (world.isPolling ? 10 * second() : Math.floor(second() / 30) + attempts),
+      cpuAndIo: (pid) => world.work(pid, second()),
     },
   });
   /** By default it waits for as long as the deep monitor. */
@@ -139,7 +139,7 @@ for (const [condition, world] of [
   ['its database process is waiting for a processor', { ...blocked, ...starved(worker) }],
   ['its database process waits for a server that is computing', busyServer],
   ['its engine is unknown, and some server is computing', { ...busyServer, drivers: [] }],
-  ['the shared storage keeps a request waiting', { ...blocked, isStorageWaiting: () => true }],
+  ['the shared storage keeps a request waiting', { ...blocked, hasPendingStorageRequest: () => true }],
   [
     'every other monitor gets an answer',
     { answer: (attempt) => (attempt % 2 ? undefined : { afterMs: 0, ...answered }) },

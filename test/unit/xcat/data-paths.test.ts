@@ -2,8 +2,8 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { findingText } from '../../../lib/findings/finding';
-import { hostFiles, type OutsidePlace, outsidePlaces } from '../../../lib/inspection/facts/unshared-paths';
-import { outsideFinding, type Unshared, unsharedFindings } from '../../../lib/inspection/rules/data';
+import { hostFiles, type UnsharedPath, unsharedPaths } from '../../../lib/inspection/facts/unshared-paths';
+import { type UnsharedFacts, unsharedFindings, unsharedPathsFinding } from '../../../lib/inspection/rules/data';
 import { Deadline } from '../../../lib/ocf/deadline';
 import type { Row } from '../../../lib/xcat/client';
 import { configuredPaths } from '../../../lib/xcat/data-paths';
@@ -60,7 +60,7 @@ test('only an existing local directory of data counts as shareable, not a link, 
     ],
   });
   const shared = { directory: '/proc/shared', paths: [`${top}/shared`], isAttached: false };
-  const found = await outsidePlaces(places, shared, Deadline.in(60_000), [`${top}/shared`]);
+  const found = await unsharedPaths(places, shared, Deadline.in(60_000), [`${top}/shared`]);
   t.strictSame(
     found.map(({ path, found }) => `${path.slice(top.length)} ${found}`),
     ['/luns other', '/image data', '/link other', '/gone absent', '/pkglist other'],
@@ -68,9 +68,9 @@ test('only an existing local directory of data counts as shareable, not a link, 
 });
 
 test('running the set-up again is advised only for paths that it can share', async (t) => {
-  const text = (path: string, found: OutsidePlace['found']) => {
+  const text = (path: string, found: UnsharedPath['found']) => {
     const place = { namedBy: 'site.tftpdir', path, isRemote: false, ...(found && { found }) };
-    const finding = outsideFinding([place], { directory: '/shared', database: 'sqlite' });
+    const finding = unsharedPathsFinding([place], { directory: '/shared', database: 'sqlite' });
     return finding && findingText(finding);
   };
   t.match(text('/srv/tftp', 'data'), /run xcatha-setup again on the active node/);
@@ -111,14 +111,14 @@ test("the first node's plan lists the files that stay on the host, except those 
   const place = (namedBy: string, path: string) => ({ namedBy, path, isRemote: false, found: 'other' as const });
   const list = place('linuximage.pkglist of a', '/srv/list');
   const synced = ['/srv/synclist', ...[1, 2, 3, 4].map((number) => `/srv/files/${number}`)];
-  const unshared: Unshared = {
+  const unshared: UnsharedFacts = {
     outside: { known: [list] },
     hostFiles: { known: { named: [list, place('include in /srv/list', '/srv/more')], synced } },
     hostCredentials: { known: ['/home/alice/.xcat'] },
     webFiles: { known: ['/srv/site.conf'] },
     mentions: { known: { files: [], unsearched: [] } },
   };
-  const texts = (facts: Unshared, ...shares: string[]) =>
+  const texts = (facts: UnsharedFacts, ...shares: string[]) =>
     unsharedFindings(facts, { directory: '/shared', database: 'sqlite', shares }).map(findingText);
   t.match(texts(unshared), [
     /data: linuximage.pkglist of a leads to \/srv\/list; include in \/srv\/list leads to \/srv\/more\W.*--share/,

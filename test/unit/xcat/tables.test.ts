@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import {
   missingMaster,
-  missingTrust,
+  missingTrustRules,
   wrongServers,
   wrongSiteAttributes,
   wrongTftpServers,
@@ -130,19 +130,21 @@ test("new trust rules get the free priorities after xCAT's own rule", async (t) 
     { priority: '1.4', name: 'other', rule: 'trusted' },
     { priority: '2', name: '', rule: 'allow' },
   ];
-  t.same(missingTrust(policy, ['mn1', 'mn2', 'xcatmn', 'mn1']), [
+  t.same(missingTrustRules(policy, ['mn1', 'mn2', 'xcatmn', 'mn1']), [
     { priority: '1.3', name: 'mn1' },
     { priority: '1.5', name: 'mn2' },
   ]);
 });
 
 test('a host with only an allow rule still gets a trusted rule', async (t) => {
-  t.same(missingTrust([{ priority: '1.3', name: 'mn1', rule: 'allow' }], ['mn1']), [{ priority: '1.4', name: 'mn1' }]);
+  t.same(missingTrustRules([{ priority: '1.3', name: 'mn1', rule: 'allow' }], ['mn1']), [
+    { priority: '1.4', name: 'mn1' },
+  ]);
 });
 
 test('priorities stay between 1.2 and 2 as numbers, however many are taken', async (t) => {
   const names = Array.from({ length: 20 }, (_item, index) => `n${index}`);
-  const given = missingTrust([], names).map((rule) => Number(rule.priority));
+  const given = missingTrustRules([], names).map((rule) => Number(rule.priority));
   t.equal(new Set(given).size, 20);
   t.ok(given.every((priority) => priority > 1.2 && priority < 2));
 });

@@ -3,7 +3,7 @@ import { linkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { plannedReinstallWarning, reinstallWarning } from '../../../../lib/backup/restore/boot-files';
-import type { Restore } from '../../../../lib/backup/restore/source';
+import type { RestoreDetails } from '../../../../lib/backup/restore/source';
 import { findingText } from '../../../../lib/findings/finding';
 
 const install = '#!gpxe\n#install rhels9-x86_64-compute\n';
@@ -37,7 +37,7 @@ test('the plan finds the nodes to be reinstalled in the backup, or on the storag
   for (const name of ['boot.tar', 'install.tar'])
     execFileSync('tar', ['--sort=name', '-cf', name, './tftp'], { cwd: top });
   const warning = (backup, kept: string[] = []) =>
-    plannedReinstallWarning({ path: top, backup, kept } as unknown as Restore, join(top, 'storage'));
+    plannedReinstallWarning({ path: top, backup, kept } as unknown as RestoreDetails, join(top, 'storage'));
   t.match(findingText(await warning({ trees: {}, files: ['boot.tar'] })), 'boot: cn[01-03]: ');
   t.match(
     findingText(await warning({ trees: { 'install.tar': ['/tftp'] }, files: ['install.tar'] })),

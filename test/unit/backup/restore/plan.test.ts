@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { test } from 'tap';
-import { optionsOfPair } from '../../../../lib/backup/backup';
+import { setupOptionsForRestore } from '../../../../lib/backup/backup';
 import { restorePlan, restoreWarnings } from '../../../../lib/backup/restore/plan';
 import { type RestoreTarget, restoreProblem } from '../../../../lib/backup/restore/rules';
 import type { DrbdContext } from '../../../../lib/features/drbd/preflight';
 import { findingText } from '../../../../lib/findings/finding';
 import { requestedSettings } from '../../../../lib/inspection/facts/settings';
 import { Journal } from '../../../../lib/journal/journal';
-import { optionsKey, readOptions } from '../../../../lib/setup/read-options';
+import { canonicalCommandLine, readOptions } from '../../../../lib/setup/read-options';
 import { clusterOf } from '../../check/samples';
 import { options, record, sampleContext } from '../../setup/samples';
 import { printed } from '../../support';
@@ -60,7 +60,7 @@ test("an interrupted restore is not resumed as a set-up, and a completed one is 
     path,
   );
   await journal.begin('restore-files');
-  t.not(optionsKey(Journal.read(path)?.options ?? options), optionsKey(options));
+  t.not(canonicalCommandLine(Journal.read(path)?.options ?? options), canonicalCommandLine(options));
   await journal.complete();
   t.same(Journal.read(path)?.options, options);
 });
@@ -92,7 +92,7 @@ test("a restore refuses the node's root file system, with advice on making the s
 
 test('the options saved in a backup are valid set-up options', async (t) => {
   const extraVips = ['10.1.0.100/24,eth1,xcatmn-bmc', 'fd00::100/64,eth0'];
-  const saved = optionsOfPair(
+  const saved = setupOptionsForRestore(
     requestedSettings({ ...options, extraVips }),
     { ...record, ping: ['10.0.0.1', '10.0.0.2'], filesystem: { device: '/dev/drbd0', type: 'xfs' } },
     (await drbdPair()).cib,

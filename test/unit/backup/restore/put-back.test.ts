@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, lchownSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { changesFor, installFiles, rollBackFiles } from '../../../../lib/backup/restore/install-files';
+import { diffExtracted, installFiles, rollBackFiles } from '../../../../lib/backup/restore/install-files';
 import { writeFiles } from '../lived-in-files';
 
 const stop = new AbortController().signal;
@@ -32,7 +32,7 @@ function hostAndBackup(t: Test) {
 test('a restore keeps a copy of each file that it replaces, and a rollback undoes the restore', async (t) => {
   const { host, staging, copies, picture, limits, since } = hostAndBackup(t);
   const before = picture();
-  const changes = await changesFor(staging, limits);
+  const changes = await diffExtracted(staging, limits);
   const inHost = (...names: string[]) => names.map((name) => join(host, name));
   t.same(changes, {
     created: inHost('etc/new', 'moved/file', 'new'),
@@ -48,7 +48,7 @@ test('a restore keeps a copy of each file that it replaces, and a rollback undoe
   const read = (paths: string[]) => paths.map((path) => readFileSync(path, 'utf8'));
   t.same(read([...inHost('edited', 'link', 'same'), `${copies}${host}/edited`]), ['saved', 'a file', 'same', 'local']);
   t.equal(statSync(`${host}/new/key`).mode & 0o777, 0o600);
-  t.match(await changesFor(staging, limits), { created: { length: 0 }, replaced: { length: 0 } });
+  t.match(await diffExtracted(staging, limits), { created: { length: 0 }, replaced: { length: 0 } });
   for (const attempt of ['first', 'second'])
     t.same([await rollBackFiles(changes, copies, since), picture()], [[], before], attempt);
   t.notOk(existsSync(copies));
@@ -56,7 +56,7 @@ test('a restore keeps a copy of each file that it replaces, and a rollback undoe
 
 test('a rollback leaves what was edited after the restore', async (t) => {
   const { host, staging, copies, limits, since } = hostAndBackup(t);
-  const changes = await changesFor(staging, limits);
+  const changes = await diffExtracted(staging, limits);
   await installFiles(changes, staging, copies, stop);
   writeFiles(host, { edited: 'later', 'new/more': 'later' });
   t.same(await rollBackFiles(changes, copies, since), [`${host}/new`, `${host}/edited`]);
@@ -67,6 +67,6 @@ test('a rollback leaves what was edited after the restore', async (t) => {
 test("another user's link is not followed", { skip: process.getuid?.() !== 0 && 'needs root' }, async (t) => {
   const { host, staging, limits } = hostAndBackup(t);
   lchownSync(`${host}/moved`, 1234, 1234);
-  const { created, refused } = await changesFor(staging, limits);
+  const { created, refused } = await diffExtracted(staging, limits);
   t.same([created.includes(`${host}/moved/file`), refused.includes(`${host}/moved`)], [false, true]);
 });

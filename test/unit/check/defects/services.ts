@@ -1,6 +1,6 @@
-import type { Starters } from '../../../../lib/host/programs/unit-starters';
+import type { UnitActivators } from '../../../../lib/host/programs/unit-starters';
 import { valueOrSkip } from '../../../../lib/inspection/fact';
-import type { StarterFacts } from '../../../../lib/inspection/facts/unit-starters';
+import type { ActivatorFacts } from '../../../../lib/inspection/facts/unit-starters';
 import { type Defect, provisioning, tables } from './edits';
 
 const unitId = 'xcat-unit-slurmctld';
@@ -26,12 +26,12 @@ function withUnit(local: object, { role = 'Started', constraints = unitOrder + u
 }
 
 /** Facts in which something other than the cluster can start a unit. */
-function startedBy(kind: keyof StarterFacts, name: string, found: Partial<Starters>) {
+function startedBy(kind: keyof ActivatorFacts, name: string, found: Partial<UnitActivators>) {
   const none = { enabled: [], links: [], isEnabledScript: false, sockets: [], activeTriggers: [], others: [] };
   return { starters: { known: { managed: [], site: [], [kind]: [{ name, ...none, ...found }] } } };
 }
 
-function withStarters(found: Partial<Starters>) {
+function withStarters(found: Partial<UnitActivators>) {
   const defect = withUnit({});
   return { ...defect, look: () => ({ ...defect.look(), ...startedBy('site', 'slurmctld', found) }) };
 }

@@ -5,9 +5,9 @@ import { statusAsJson } from '../../../../lib/cli/status';
 import { groupFailures } from '../../../../lib/cluster/state/failures';
 import { emptyLog } from '../../../../lib/cluster/state/log';
 import type * as Situations from '../../../../lib/cluster/state/situation';
-import { groupNode } from '../../../../lib/inspection/rules/admission';
+import { nodeRunningGroup } from '../../../../lib/inspection/rules/admission';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { vipFree } from '../../../../lib/setup/steps/activation';
+import { duplicateAddressStep } from '../../../../lib/setup/steps/activation';
 import { checked, type Edits, goodFacts, recorded } from '../samples';
 
 const same = (text: string) => text;
@@ -17,10 +17,10 @@ const members = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db', 'xcat
 async function clusterFrom(t: Test, name: string, { cib = same, mon = same }: Edits = {}, ping: object = { code: 1 }) {
   const texts = { cibadmin: cib(recorded(`cib-${name}.xml`)), crm_mon: mon(recorded(`crm_mon-${name}.xml`)) };
   const run = async (program: string) => (program in texts ? { code: 0, stdout: texts[program] } : ping);
-  const { clusterSituation } = t.mockRequire<typeof Situations>('../../../../lib/cluster/state/situation.js', {
+  const { readClusterStatus } = t.mockRequire<typeof Situations>('../../../../lib/cluster/state/situation.js', {
     '../../../../lib/host/programs/run.js': { run },
   });
-  const situation = await clusterSituation();
+  const situation = await readClusterStatus();
   return {
     cib: await parseCib(texts.cibadmin),
     node: 'mn2',
@@ -63,7 +63,7 @@ test('after the active node is shut down in maintenance mode, status and check r
     { state: 'problem', evidence: 'the management node does not run' },
   );
   t.notMatch(JSON.stringify(checks), 'is not registered');
-  t.equal(groupNode(cluster), 'mn1', 'commands do not take the group for stopped');
+  t.equal(nodeRunningGroup(cluster), 'mn1', 'commands do not take the group for stopped');
 });
 
 test('the outage is also reported if crm_mon lists the group as started on the offline node, as since Pacemaker 2.1.6', async (t) => {
@@ -158,7 +158,9 @@ test('without ping, nothing is said about the address of a node that has left', 
 });
 
 test("the set-up's plan does not call a node active that has left", async (t) => {
-  const plan = JSON.stringify(await vipFree.check({ activeOn: groupNode(await clusterFrom(t, left)) }));
+  const plan = JSON.stringify(
+    await duplicateAddressStep.check({ activeOn: nodeRunningGroup(await clusterFrom(t, left)) }),
+  );
   t.match(plan, 'managed by the cluster');
   t.notMatch(plan, 'active on');
 });

@@ -1,7 +1,7 @@
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { buildModel, deviceMeta } from '../../../../lib/cluster/configuration/model';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
-import type { FenceRequest } from '../../../../lib/cluster/fencing/request';
+import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { type Cib, parseCib } from '../../../../lib/pacemaker/cib';
 import { type Level, readFencing } from '../../../../lib/pacemaker/fencing/topology';
 import { usual } from '../sources';
@@ -52,7 +52,7 @@ export function cluster(resources: string[], levels: string[] = [], properties: 
   </configuration></cib>`);
 }
 
-export function request(node: string, agent = 'fence_ipmilan', params: Values = {}): FenceRequest {
+export function request(node: string, agent = 'fence_ipmilan', params: Values = {}): FenceDeviceSpec {
   return { node, agent, params };
 }
 
@@ -63,12 +63,12 @@ export function lines(levels: readonly Level[]) {
 }
 
 /** The topology after a run of the set-up. */
-export function planned(cib: Cib, fences: FenceRequest[] = []) {
+export function planned(cib: Cib, fences: FenceDeviceSpec[] = []) {
   return lines(plannedFencing(readFencing(cib), fences).levels);
 }
 
 /** What a run of the set-up does; `changes` has those that concern fencing. */
-export function registration(cib: Cib, fences: FenceRequest[] = [], options = usual) {
+export function registration(cib: Cib, fences: FenceDeviceSpec[] = [], options = usual) {
   const carried = reconcile(buildModel(options, { fences, existing: readFencing(cib) }), cib);
   const changes = carried.changes.filter((line) => !/^add (group|resource|operation|order|colocation)/.test(line));
   return { ...carried, changes };

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { fencingWarnings, requireValues } from '../../../../lib/cluster/fencing/review';
+import { fencingWarnings, verifyStoredDevices } from '../../../../lib/cluster/fencing/review';
 import { findingText } from '../../../../lib/findings/finding';
 import { cluster, device, ipmi, request } from './clusters';
 
@@ -7,9 +7,9 @@ const wanted = [request('mn1', 'fence_ipmilan', { ip: '10.0.1.11', password: 'Gr
 const stored = (password: string) => cluster([ipmi('fence-mn1', 'mn1', { ip: '10.0.1.11', password })]);
 
 test('a fence parameter that was altered in the CIB is reported by name, without its value', async (t) => {
-  requireValues(wanted, await stored('Gr&#252;&#223;e1'));
+  verifyStoredDevices(wanted, await stored('Gr&#252;&#223;e1'));
   const altered = await stored('Gr&amp;#252;&amp;#223;e1');
-  t.throws(() => requireValues(wanted, altered), {
+  t.throws(() => verifyStoredDevices(wanted, altered), {
     id: 'value-altered',
     message: /^password of fence-mn1 did not arrive(?!.*Gr)/,
   });
@@ -21,5 +21,5 @@ test('a fence parameter that was altered in the CIB is reported by name, without
 
 test('provides=unfencing that a template has omitted is reported', async (t) => {
   const cib = await cluster([device('fence-all', 'fence_scsi')]);
-  t.throws(() => requireValues([request('all', 'fence_scsi')], cib), { message: /^meta provides of fence-all/ });
+  t.throws(() => verifyStoredDevices([request('all', 'fence_scsi')], cib), { message: /^meta provides of fence-all/ });
 });

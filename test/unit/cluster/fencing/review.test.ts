@@ -1,8 +1,8 @@
 import { test } from 'tap';
-import { requireSymmetry } from '../../../../lib/cluster/change/register';
+import { requireSymmetricCluster } from '../../../../lib/cluster/change/register';
 import { foreignResourcesProblem, ownedObjects } from '../../../../lib/cluster/change/unregister';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
-import type { FenceRequest } from '../../../../lib/cluster/fencing/request';
+import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { examineFencing, requireFencing as requireOfNodes } from '../../../../lib/cluster/fencing/review';
 import { findingText } from '../../../../lib/findings/finding';
 import { allNodes, type Cib, parseCib } from '../../../../lib/pacemaker/cib';
@@ -42,7 +42,7 @@ test("every node in corosync's nodelist must have a name", async (t) => {
   t.equal(await failureOf(() => requireNodeNames('')), 'nodes-unnamed');
 });
 
-function requireFencing(live: Cib, fences: FenceRequest[] = [], corosync = '') {
+function requireFencing(live: Cib, fences: FenceDeviceSpec[] = [], corosync = '') {
   requireOfNodes(live, plannedFencing(readFencing(live), fences), ['mn1', 'mn2'], corosync);
 }
 
@@ -91,9 +91,9 @@ test('a disabled fence device does not count as fencing', async (t) => {
 test('an opt-in cluster (symmetric-cluster=false) is refused unless it already has the group', async (t) => {
   const property =
     '<cluster_property_set id="p"><nvpair id="p1" name="symmetric-cluster" value="false"/></cluster_property_set>';
-  requireSymmetry(await cib());
-  t.equal(await failureOf(async () => requireSymmetry(await cib('', '', property))), 'opt-in');
-  requireSymmetry(await cib('<group id="g-xcat"><primitive id="xcat-vip"/></group>', '', property));
+  requireSymmetricCluster(await cib());
+  t.equal(await failureOf(async () => requireSymmetricCluster(await cib('', '', property))), 'opt-in');
+  requireSymmetricCluster(await cib('<group id="g-xcat"><primitive id="xcat-vip"/></group>', '', property));
 });
 
 test('remote and guest nodes count as nodes, although the CIB lists them as resources', async (t) => {

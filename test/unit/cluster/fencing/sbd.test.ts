@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { sbdFence } from '../../../../lib/cluster/fencing/request';
+import { sbdDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { sbdDisks } from '../../../../lib/cluster/fencing/traits';
 
 const configuration = (device: string) => (file: string) =>
@@ -9,7 +9,7 @@ const configuration = (device: string) => (file: string) =>
 
 test('the disks in SBD_DEVICE become one fence_sbd device for all nodes', async (t) => {
   const device = 'SBD_DEVICE="/dev/disk/by-id/a; /dev/disk/by-id/b"';
-  t.same(sbdFence(configuration(device)), {
+  t.same(sbdDeviceSpec(configuration(device)), {
     node: 'all',
     agent: 'fence_sbd',
     params: { devices: '/dev/disk/by-id/a,/dev/disk/by-id/b' },
@@ -23,10 +23,10 @@ test('the disks in SBD_DEVICE become one fence_sbd device for all nodes', async 
 
 test('SBD that is not configured or has no disk is refused with advice', async (t) => {
   const unconfigured = /no \/etc\/sysconfig\/sbd and no \/etc\/default\/sbd: configure SBD/;
-  t.throws(() => sbdFence(() => undefined), { id: 'fence-unknown', message: unconfigured });
+  t.throws(() => sbdDeviceSpec(() => undefined), { id: 'fence-unknown', message: unconfigured });
   for (const text of ['', 'SBD_DEVICE=', 'SBD_DEVICE=""', 'SBD_DEVICE=" ; "']) {
     t.throws(
-      () => sbdFence(configuration(text)),
+      () => sbdDeviceSpec(configuration(text)),
       { id: 'fence-unknown', message: /names no disk .* quorum device/ },
       text,
     );

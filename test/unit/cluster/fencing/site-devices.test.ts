@@ -5,9 +5,9 @@ import { formats, render } from '../../../../lib/cluster/configuration/render';
 import { addedParameters } from '../../../../lib/cluster/fencing/edits';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
 import { plannedFencing } from '../../../../lib/cluster/fencing/plan';
-import type { FenceRequest } from '../../../../lib/cluster/fencing/request';
+import type { FenceDeviceSpec } from '../../../../lib/cluster/fencing/request';
 import { fencingWarnings, requireFencing } from '../../../../lib/cluster/fencing/review';
-import { msgwaitIn, traitsIn } from '../../../../lib/cluster/fencing/traits';
+import { msgwaitIn, parseMetadata } from '../../../../lib/cluster/fencing/traits';
 import type { Cib } from '../../../../lib/pacemaker/cib';
 import { deviceOf, readFencing } from '../../../../lib/pacemaker/fencing/topology';
 import { sectionOf, templates, usual } from '../sources';
@@ -38,14 +38,14 @@ function ofMn1(levels: string[]) {
   return levels.filter((line) => line.startsWith('mn1 ')).map((line) => line.slice(4));
 }
 
-function settings(cib: Cib, fences: FenceRequest[] = []) {
+function settings(cib: Cib, fences: FenceDeviceSpec[] = []) {
   return registration(cib, fences).changes.flatMap(
     (line) => /^(?:set|change) (?!fencing level)[^,]*/.exec(line)?.[0] ?? [],
   );
 }
 
 /** Why the set-up refuses; undefined where it does not. */
-function refusal(cib: Cib, fences: FenceRequest[] = [], corosync = '') {
+function refusal(cib: Cib, fences: FenceDeviceSpec[] = [], corosync = '') {
   try {
     requireFencing(cib, plannedFencing(readFencing(cib), fences), ['mn1', 'mn2'], corosync);
     return undefined;
@@ -206,7 +206,7 @@ test('a later set-up puts the arbiter back into the levels that a removal has le
 
 test("storage fencing is recognised by the agent's meta-data", async (t) => {
   const traits = (on: string) =>
-    traitsIn(`<resource-agent><actions><action name="on" ${on}/></actions></resource-agent>`);
+    parseMetadata(`<resource-agent><actions><action name="on" ${on}/></actions></resource-agent>`);
   t.same(await traits('on_target="1" automatic="1"'), { cutsStorage: true, needsUnfencing: true });
   t.same(await traits('automatic="1"'), { cutsStorage: true, needsUnfencing: false });
   t.same(await traits('automatic="0"'), { cutsStorage: false, needsUnfencing: false });

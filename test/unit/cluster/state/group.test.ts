@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { registeredParameters, stoppedOnPurpose } from '../../../../lib/cluster/state/group';
+import { disabledResourceIds, registeredParameters } from '../../../../lib/cluster/state/group';
 import { clusterNodes, fencingState } from '../../../../lib/pacemaker/cib';
 import { parseSituation } from '../../crm-mon';
 import { cib, expected, failureOf, sectionOf, templates, usual } from '../sources';
@@ -29,8 +29,8 @@ test('if two meta attribute sets disagree on target-role, the first one wins', a
   );
   const live = (first: number, second: number) =>
     cib(xml.replace(/<group id="g-xcat"[^>]*>/, `$&${sets[first]}${sets[second]}`));
-  t.same(stoppedOnPurpose(await live(0, 1)), ['g-xcat']);
-  t.same(stoppedOnPurpose(await live(1, 0)), []);
+  t.same(disabledResourceIds(await live(0, 1)), ['g-xcat']);
+  t.same(disabledResourceIds(await live(1, 0)), []);
 });
 
 test('node and resource states are parsed from crm_mon of Pacemaker 2.1.5', async (t) => {

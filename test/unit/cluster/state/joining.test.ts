@@ -18,7 +18,7 @@ function onNode(t, answers, { isRecent = true, isActive = true } = {}) {
     '../../../../lib/pacemaker/access': { thisNode: async () => 'mn2' },
     '../../../../lib/pacemaker/crm-mon': { clusterState },
     '../../../../lib/host/programs/units': {
-      changingUnits: async (units) => (isRecent ? units : []),
+      unitsWithJobs: async (units) => (isRecent ? units : []),
       isActive: async () => isActive,
     },
   });

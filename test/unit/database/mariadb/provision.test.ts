@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { withoutAccess } from '../../../../lib/database/mariadb/provision';
+import { addressesWithoutAccess } from '../../../../lib/database/mariadb/provision';
 
 const [mn1, mn2, vip] = ['10.88.0.1', '10.88.0.2', '10.88.0.100'];
 
@@ -9,7 +9,7 @@ test('the accounts from mysqlsetup give access only to their own node, although 
     { host: 'localhost', mayUse: true },
     { host: mn1, mayUse: true },
   ];
-  t.same(withoutAccess(accounts, [mn1, mn2, vip]), [mn2, vip]);
+  t.same(addressesWithoutAccess(accounts, [mn1, mn2, vip]), [mn2, vip]);
 });
 
 test('the account with the most specific host pattern decides on access', async (t) => {
@@ -20,9 +20,9 @@ test('the account with the most specific host pattern decides on access', async 
     { host: mn1, mayUse: true },
     { host: '10.99.0.0/255.255.255.0', mayUse: false },
   ];
-  t.same(withoutAccess(accounts, [mn1, mn2, vip, '192.0.2.1', '10.99.0.7']), [mn2, '10.99.0.7']);
+  t.same(addressesWithoutAccess(accounts, [mn1, mn2, vip, '192.0.2.1', '10.99.0.7']), [mn2, '10.99.0.7']);
 });
 
 test('a host without an account has no access', async (t) => {
-  t.same(withoutAccess([], [mn1]), [mn1]);
+  t.same(addressesWithoutAccess([], [mn1]), [mn1]);
 });

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import { describeDrill } from '../../../../lib/cli/drill';
-import { coverageOn } from '../../../../lib/failover/drill/coverage';
+import { servicesToTest } from '../../../../lib/failover/drill/coverage';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { machine } from '../../agents/machine';
 
@@ -15,7 +15,7 @@ function coverage(t: Test, running: string, expected: string | undefined, except
   const record = expected && JSON.stringify({ expected: withUnits(expected) });
   const files = record ? { '/shared/.xcatha/luggage/resource-xcat-services.json': record } : {};
   machine(t, { files, programs: { attrd_updater } });
-  return coverageOn('mn2', ['xcatd', 'tftp'], { 'xcat-services': { except } }, '/shared', Deadline.in(60_000));
+  return servicesToTest('mn2', ['xcatd', 'tftp'], { 'xcat-services': { except } }, '/shared', Deadline.in(60_000));
 }
 
 test('a service that was down when the drill began is tested once a move has started it', async (t) => {

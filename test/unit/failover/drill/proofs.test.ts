@@ -5,7 +5,7 @@ import { createServer as createHttpServer } from 'node:http';
 import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { type Test, test } from 'tap';
-import { prove, type ServedUrl, servedPorts, servedUrls } from '../../../../lib/failover/drill/proofs';
+import { type ServedUrl, servedPorts, servedUrls, testService } from '../../../../lib/failover/drill/proofs';
 import { askTftpServer, askTimeServer } from '../../../../lib/host/network/datagrams';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { type SiteTable, unknownSite } from '../../../../lib/xcat/client';
@@ -21,7 +21,7 @@ async function portOf(t: Test, server: Server): Promise<number> {
 
 function askOnce(service: 'xcatd' | 'http', site: Partial<SiteTable>, urls: ServedUrl[] = [], webPorts: number[] = []) {
   const target = { ip, extraIps: [], site: { ...unknownSite, ...site }, urls, webPorts, isHere: true };
-  return prove(service, target, new AbortController().signal, Deadline.in(0));
+  return testService(service, target, new AbortController().signal, Deadline.in(0));
 }
 
 test('xcatd passes the drill only if it reports its database on the port from the site table', async (t) => {

@@ -3,13 +3,13 @@ import { generate } from '../../../../lib/cli/generate';
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { drbdPart, hostsProblem, partProblem, sizeProblem } from '../../../../lib/features/drbd/admission';
+import { drbdSetupMode, hostsProblem, setupModeProblem, sizeProblem } from '../../../../lib/features/drbd/admission';
 import { drbdFileSystem } from '../../../../lib/features/drbd/options';
 import { drbdRecordValues, readDrbdRecord } from '../../../../lib/features/drbd/record';
-import { isFileOfSet, resourceText, withDisk } from '../../../../lib/features/drbd/resource-file';
+import { isWrittenForDataSet, resourceText, withDisk } from '../../../../lib/features/drbd/resource-file';
 import { drbdClone, drbdObjects } from '../../../../lib/features/drbd/resources';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { waitsForFencing } from '../../../../lib/setup/early-fencing';
+import { lacksFencingDevice } from '../../../../lib/setup/early-fencing';
 import { readOptions } from '../../../../lib/setup/read-options';
 import { cibText, failureOf, sectionOf, templates, usual } from '../../cluster/sources';
 
@@ -69,7 +69,7 @@ test('a node may format the disk only if the CIB has no DRBD record, or its own 
   const unready = { ...record, isReady: false };
   const outcome = (stored: typeof record | undefined, node: string, more = {}) => {
     const candidate = { node, ownSet: undefined, begunSet: undefined, isRegistered: false, ...more };
-    return partProblem(stored, candidate)?.evidence ?? drbdPart(stored, candidate);
+    return setupModeProblem(stored, candidate)?.evidence ?? drbdSetupMode(stored, candidate);
   };
   t.equal(outcome(undefined, 'mn2'), 'first');
   t.equal(outcome(unready, 'mn1', { begunSet: 'set-1' }), 'first');
@@ -123,7 +123,10 @@ test('the resource file has the sections and handlers of the version', async (t)
 test("changing the disk keeps the administrator's edits to the resource file", async (t) => {
   const tuned = (disk: string) => resourceText('set-1', record, disk, 8).replace('disk {', 'disk {\n c-max-rate 1G;');
   t.equal(withDisk(tuned('/dev/sdb'), '/dev/vg/new'), tuned('/dev/vg/new'));
-  t.same([isFileOfSet(tuned('/dev/sdb'), 'set-1'), isFileOfSet(tuned('/dev/sdb'), 'set')], [true, false]);
+  t.same(
+    [isWrittenForDataSet(tuned('/dev/sdb'), 'set-1'), isWrittenForDataSet(tuned('/dev/sdb'), 'set')],
+    [true, false],
+  );
 });
 
 test('generate puts the file system on the promoted instance, and keeps both off other nodes', async (t) => {
@@ -161,7 +164,7 @@ test("a removal deletes the ban of DRBD's fence handler too", async (t) => {
 
 test('a cluster counts as waiting for fencing while it has fencing enabled and no device', async (t) => {
   const off = '<cluster_property_set id="o"><nvpair name="stonith-enabled" value="false"/></cluster_property_set>';
-  t.equal(waitsForFencing(await cluster()), true);
-  t.equal(waitsForFencing(await cluster('', '', off)), false);
-  t.equal(waitsForFencing(await parseCib(cibText())), false);
+  t.equal(lacksFencingDevice(await cluster()), true);
+  t.equal(lacksFencingDevice(await cluster('', '', off)), false);
+  t.equal(lacksFencingDevice(await parseCib(cibText())), false);
 });

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { noPlaceProblem, withReplacementHost } from '../../../../lib/features/drbd/admission';
+import { thirdNodeProblem, withReplacementHost } from '../../../../lib/features/drbd/admission';
 import { diskIn, resourceText, withPeer } from '../../../../lib/features/drbd/resource-file';
 import { printed } from '../../support';
 
@@ -24,7 +24,7 @@ test("a new host takes a former node's place in DRBD, with an address that it ha
   );
   t.same(withReplacementHost(hosts, { ...host, node: 'mn2', held: held('10.9.0.2') }, ['mn1', 'mn2']), hosts);
   const full = withReplacementHost(hosts, host, ['mn1', 'mn2', 'mn3']);
-  t.match(printed(noPlaceProblem)(full, 'mn3'), /between mn1 and mn2, .* first remove it from the cluster/);
+  t.match(printed(thirdNodeProblem)(full, 'mn3'), /between mn1 and mn2, .* first remove it from the cluster/);
 });
 
 test("replacing the peer in the resource file keeps the site's changes", async (t) => {

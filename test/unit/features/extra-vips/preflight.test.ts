@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { type ExtraVipFacts, placeExtraVips } from '../../../../lib/features/extra-vips/preflight';
+import { type ExtraVipFacts, resolveExtraVips } from '../../../../lib/features/extra-vips/preflight';
 import { addressesToRegister, extraVipResources } from '../../../../lib/features/extra-vips/resources';
 import { missingNetworks } from '../../../../lib/xcat/references/extra-networks';
 import { record } from '../../check/samples';
@@ -18,7 +18,7 @@ const links: Record<string, string> = { eth0: 'up', eth1: 'up', eth2: 'down' };
 const peer = record('mn2', { addresses: [{ nic: 'ens4', ip: '10.89.0.2', prefix: 24 }] });
 
 async function place(texts: readonly string[], changes: Partial<ExtraVipFacts> = {}) {
-  return placeExtraVips(texts, {
+  return resolveExtraVips(texts, {
     main: { ip: '10.88.0.100', hostname: 'xcatmn' },
     cib: await cib(),
     clusterNodes: ['mn1', 'mn2'],

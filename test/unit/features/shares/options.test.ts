@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { localPathProblem, mountPointProblem, sharesFeature } from '../../../../lib/features/shares/options';
 import { unitsFeature } from '../../../../lib/features/units/options';
 import type { Options } from '../../../../lib/options';
-import { optionsKey, readOptions } from '../../../../lib/setup/read-options';
+import { canonicalCommandLine, readOptions } from '../../../../lib/setup/read-options';
 
 const usual = { directory: '/srv/shared', nic: 'eth0', ip: '10.0.0.100' };
 
@@ -53,6 +53,6 @@ test('a path must be a plain local directory or file', async (t) => {
 });
 
 test('an interrupted run continues only with the same paths and units', async (t) => {
-  const keyOf = (more: object) => optionsKey(readOptions({ ...usual, ...more }));
+  const keyOf = (more: object) => canonicalCommandLine(readOptions({ ...usual, ...more }));
   t.equal(keyOf({ shares: ['/srv/a'], units: ['a'] }), `${keyOf({})} --share /srv/a --unit a`);
 });

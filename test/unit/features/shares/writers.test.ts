@@ -25,12 +25,12 @@ async function planWith(t: Test, program: string, unit: string | undefined) {
     ...replacing('services/xcatd/service', { xcatdProcesses: () => (program.startsWith('xcatd:') ? [7] : []) }),
     ...replacing('services/catalogue', {
       unitsOf: (name) => [name],
-      roleUnits: () => ['xcatd', 'goconserver', 'named'],
+      managedUnits: () => ['xcatd', 'goconserver', 'named'],
     }),
     ...replacing('services/running', {
-      running: { resources: () => Object.keys(started), recall: (id) => started[id] },
+      startedState: { resources: () => Object.keys(started), recall: (id) => started[id] },
     }),
-    ...replacing('xcat/attached', { attachedBy: () => ({ since: 1 }) }),
+    ...replacing('xcat/attached', { dataSetOfResource: () => ({ since: 1 }) }),
     ...replacing('ocf/deadline', { waitUntil: async (isOver) => isOver() }),
     ...replacing('pacemaker/access', { queryCib: async () => ({}) }),
     ...replacing('cluster/state/followers', { registeredUnits: () => [] }),

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { test } from 'tap';
 import { generate } from '../../../../lib/cli/generate';
-import { unitRefusal, unitsFeature } from '../../../../lib/features/units/options';
+import { unitsFeature, whyUnitIsRefused } from '../../../../lib/features/units/options';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { sourceTree, templates } from '../../cluster/sources';
@@ -30,8 +30,8 @@ test('--unit refuses units that each host needs, or that xcatha or the cluster a
     <clone id="c"><primitive id="my-munge" class="service" type="munge.service"/></clone>
     <primitive id="xcat-unit-slurmctld" class="systemd" type="slurmctld"/>
   </resources></configuration></cib>`);
-  t.match(unitRefusal('munge', 'sqlite', cib), /as the resource my-munge/);
-  t.equal(unitRefusal('slurmctld', 'sqlite', cib), undefined);
+  t.match(whyUnitIsRefused('munge', 'sqlite', cib), /as the resource my-munge/);
+  t.equal(whyUnitIsRefused('slurmctld', 'sqlite', cib), undefined);
 });
 
 test('generate writes the paths, and each unit after the group and after the unit before it', async (t) => {

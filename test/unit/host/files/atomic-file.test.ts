@@ -1,7 +1,7 @@
 import { chmodSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { discardUnfinished, removeFile, replaceFile, writeDurably } from '../../../../lib/host/files/atomic-file';
+import { removeFile, removeTemporaryFile, replaceFile, writeDurably } from '../../../../lib/host/files/atomic-file';
 
 test('replaceFile changes the content and keeps the mode and owner', async (t) => {
   const directory = t.testdir({ file: 'old' });
@@ -42,7 +42,7 @@ test('the temporary file of a killed run is removed', async (t) => {
   t.equal(readFileSync(join(directory, 'file'), 'utf8'), 'new');
   t.strictSame(readdirSync(directory), ['file']);
   writeFileSync(join(directory, '.file.xcatha-new'), 'half a te');
-  for (const _turn of [1, 2]) discardUnfinished(join(directory, 'file'));
+  for (const _turn of [1, 2]) removeTemporaryFile(join(directory, 'file'));
   t.strictSame(readdirSync(directory), ['file'], 'also without replacing the file');
 });
 

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { test } from 'tap';
-import { readConfigFiles, readIncluding } from '../../../../lib/host/files/config-files';
-import { namedFiles } from '../../../../lib/xcat/files/includes';
+import { readConfigFiles, readWithIncludes } from '../../../../lib/host/files/config-files';
+import { referencedFiles } from '../../../../lib/xcat/files/includes';
 
 /** Files f0, f1, ... of which each names the next. */
 const chain = (length: number, text: (next: string) => string) =>
@@ -19,9 +19,9 @@ test('includes that are nested too deeply are refused with the file and the limi
   const top = t.testdir(chain(110, (next) => `include "${next}";\n#INCLUDE:${next}#\n`));
   const [main, message] = [`${top}/f0`, `${top}/f101 is nested deeper than the limit of 100 includes`];
   t.throws(() => readConfigFiles(main), { message });
-  t.throws(() => [...readIncluding([main], (text) => [`${top}/${text.split('"')[1]}`])], { message });
+  t.throws(() => [...readWithIncludes([main], (text) => [`${top}/${text.split('"')[1]}`])], { message });
   const image = { imagename: 'compute', pkglist: main };
-  t.same(namedFiles({ osimage: [image], linuximage: [image] }, []).unread, [message]);
+  t.same(referencedFiles({ osimage: [image], linuximage: [image] }, []).unread, [message]);
 });
 
 test('files that include each other are read once', async (t) => {

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
-import { makeOverridesPermanent, overrideFiles, restoreOwnFiles } from '../../../../lib/host/files/file-override';
+import { makeOverridesPermanent, overrideFiles, restoreOriginals } from '../../../../lib/host/files/file-override';
 
 /** Creates a host's original file. `own` returns its content, and whether its inode and mtime are unchanged. */
 function host(t: Test): { path: string; records: string; own: () => string } {
@@ -25,9 +25,9 @@ test('an override replaces the file, and a restore brings back the original inod
   const { path, records, own } = host(t);
   t.strictSame(await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
   t.strictSame([readFileSync(path, 'utf8'), statSync(path).mode & 0o777], ['role key\n', 0o600]);
-  t.strictSame(await restoreOwnFiles('key', records), []);
+  t.strictSame(await restoreOriginals('key', records), []);
   t.equal(own(), isOwn);
-  t.strictSame(await restoreOwnFiles('key', records), [], 'a second restore does nothing');
+  t.strictSame(await restoreOriginals('key', records), [], 'a second restore does nothing');
   t.equal(own(), isOwn);
 });
 
@@ -35,7 +35,7 @@ test('the original is restored after two successive overrides', async (t) => {
   const { path, records, own } = host(t);
   for (const text of ['role key\n', 'newer key\n']) await overrideFiles('key', [{ path, text, mode: 0o600 }], records);
   t.equal(readFileSync(path, 'utf8'), 'newer key\n');
-  t.strictSame(await restoreOwnFiles('key', records), []);
+  t.strictSame(await restoreOriginals('key', records), []);
   t.equal(own(), isOwn);
 });
 
@@ -44,7 +44,7 @@ test('a restore removes a file and directory that did not exist before', async (
   const fresh = join(path, '../../new/id_ed25519');
   await overrideFiles('key', [{ path: fresh, text: 'role key\n', mode: 0o600 }], records);
   t.equal(statSync(join(fresh, '..')).mode & 0o777, 0o700);
-  t.strictSame(await restoreOwnFiles('key', records), []);
+  t.strictSame(await restoreOriginals('key', records), []);
   t.notOk(existsSync(join(fresh, '..')));
 });
 
@@ -53,7 +53,7 @@ test('a restore keeps an override that was edited, and saves the original beside
   await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
   writeFileSync(path, 'by hand\n');
   const kept = join(dirname(path), '.id_rsa.xcatha-before');
-  t.strictSame(await restoreOwnFiles('key', records), [kept]);
+  t.strictSame(await restoreOriginals('key', records), [kept]);
   t.strictSame([readFileSync(path, 'utf8'), readFileSync(kept, 'utf8')], ['by hand\n', 'own key\n']);
   t.strictSame(await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records), []);
   t.equal(readFileSync(path, 'utf8'), 'role key\n', 'the next override still works');
@@ -64,13 +64,13 @@ test('the original is restored after an override was killed at any step', async 
   const record = (path: string) => JSON.stringify([{ path, digests: [], wasAbsent: false, directoryWasAbsent: false }]);
   const { path, records, own } = host(t);
   outputFileSync(join(records, 'key.json'), record(path));
-  t.strictSame(await restoreOwnFiles('key', records), []);
+  t.strictSame(await restoreOriginals('key', records), []);
   t.equal(own(), isOwn, 'after the record');
 
   writeFileSync(join(records, 'key.json'), record(path));
   const { linkSync } = await import('node:fs');
   linkSync(path, aside(path));
-  t.strictSame(await restoreOwnFiles('key', records), []);
+  t.strictSame(await restoreOriginals('key', records), []);
   t.equal(own(), isOwn, 'after the hard link');
   t.notOk(existsSync(aside(path)));
 });
@@ -85,7 +85,7 @@ test('making an override permanent keeps the original as NAME.xcatha-before', as
   }
   t.equal(readFileSync(before, 'utf8'), 'own key\n');
   t.strictSame(makeOverridesPermanent('key', records), [], 'a second call does nothing');
-  t.strictSame(await restoreOwnFiles('key', records), [], 'a restore no longer changes the file');
+  t.strictSame(await restoreOriginals('key', records), [], 'a restore no longer changes the file');
   t.equal(readFileSync(path, 'utf8'), `${before}-2\n`);
 });
 
@@ -94,7 +94,7 @@ test('a damaged record fails the restore, and the error says where the originals
   await overrideFiles('key', [{ path, text: 'role key\n', mode: 0o600 }], records);
   for (const damaged of ['', '[{"path":', '{}', '[{"path":"/x"}]']) {
     writeFileSync(join(records, 'key.json'), damaged);
-    await t.rejects(restoreOwnFiles('key', records), { message: /key\.json is damaged: .*\.NAME\.xcatha-local/ });
+    await t.rejects(restoreOriginals('key', records), { message: /key\.json is damaged: .*\.NAME\.xcatha-local/ });
   }
   t.equal(readFileSync(aside(path), 'utf8'), 'own key\n');
 });

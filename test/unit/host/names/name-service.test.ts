@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import {
   addressesOfName,
+  applySetting,
   filesBeforeDns,
   firstNameserver,
   hostsEntry,
-  isInPlace,
-  makeEdit,
+  isApplied,
   namesOfAddress,
-  strayAddress,
+  otherAddressOfName,
 } from '../../../../lib/host/names/name-service';
 import { withoutBlock } from '../../../../lib/host/names/text-block';
 import { savedTexts } from '../../saved-forms';
@@ -49,7 +49,7 @@ test('an existing entry that already takes precedence is left alone', async (t) 
 test('a line left from another address is replaced', async (t) => {
   const before = '127.0.0.1 localhost\n';
   const file = join(t.testdir({ hosts: hostsEntry('10.0.0.99', 'xcatmn').edited(before) }), 'hosts');
-  await makeEdit(hostsEntry(ip, 'xcatmn', file));
+  await applySetting(hostsEntry(ip, 'xcatmn', file));
   const edited = readFileSync(file, 'utf8');
   t.strictSame(effective(edited), ['10.0.0.100 xcatmn', '127.0.0.1 localhost']);
   t.equal(withoutBlock(edited, owner), before);
@@ -67,13 +67,13 @@ test('two addresses share one block, and each can be removed independently', asy
     [servers, 'resolv.conf'],
   ] as const) {
     if (!one || !other) throw new Error('two');
-    await makeEdit(one);
-    t.strictSame([isInPlace(one), isInPlace(other)], [true, false], name);
-    await makeEdit(other, [one, ...hosts, ...servers]);
-    t.strictSame([isInPlace(one), isInPlace(other)], [true, true], name);
+    await applySetting(one);
+    t.strictSame([isApplied(one), isApplied(other)], [true, false], name);
+    await applySetting(other, [one, ...hosts, ...servers]);
+    t.strictSame([isApplied(one), isApplied(other)], [true, true], name);
     t.equal(text(name).match(/^# BEGIN/gm)?.length, 1);
-    await makeEdit(other);
-    t.strictSame([isInPlace(one), isInPlace(other)], [false, true], name);
+    await applySetting(other);
+    t.strictSame([isApplied(one), isApplied(other)], [false, true], name);
   }
   t.equal(withoutBlock(text('hosts'), owner), before);
   t.equal(withoutBlock(text('resolv.conf'), owner), undefined, 'the file was not there');
@@ -136,12 +136,12 @@ test('dns takes the place of systemd-resolved, and the other sources stay', asyn
 test('an edit is made once, keeps the mode, and is recognised', async (t) => {
   const file = join(t.testdir({ hosts: '127.0.0.1 localhost\n' }), 'hosts');
   const edit = hostsEntry(ip, 'xcatmn', file);
-  t.equal(isInPlace(edit), false);
-  await makeEdit(edit);
-  t.equal(isInPlace(edit), true);
+  t.equal(isApplied(edit), false);
+  await applySetting(edit);
+  t.equal(isApplied(edit), true);
   t.equal(statSync(file).mode & 0o777, 0o644);
   const { ino } = statSync(file);
-  await makeEdit(edit);
+  await applySetting(edit);
   t.equal(statSync(file).ino, ino, 'a file that needs no change is not written');
 });
 
@@ -149,7 +149,7 @@ test('a newly created file is world-readable', async (t) => {
   const before = process.umask(0o026);
   t.teardown(() => process.umask(before));
   const file = join(t.testdir({}), 'resolv.conf');
-  await makeEdit(firstNameserver(ip, file));
+  await applySetting(firstNameserver(ip, file));
   t.equal(existsSync(file), true);
   t.equal(statSync(file).mode & 0o777, 0o644);
   t.equal(withoutBlock(readFileSync(file, 'utf8'), owner), undefined);
@@ -196,7 +196,7 @@ test('names are found in any letter case, however the file was saved', async (t)
   for (const [form, text] of savedTexts('10.0.0.1 mn1.cluster\n  10.0.0.100 XCATmn # ours\n10.0.0.9\tXcatMN\n')) {
     t.strictSame(addressesOfName(text, 'MN1.Cluster'), ['10.0.0.1'], form);
     t.strictSame(namesOfAddress(text, ip), ['XCATmn'], form);
-    t.equal(strayAddress(text, 'xcatmn', ip), '10.0.0.9', form);
+    t.equal(otherAddressOfName(text, 'xcatmn', ip), '10.0.0.9', form);
   }
 });
 

@@ -2,7 +2,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import {
-  editNameFile,
+  editLatin1File,
   hasBlocks,
   linesInBlock,
   withBlockFirst,
@@ -87,7 +87,7 @@ test('an edit removes the temporary file of a killed edit, even if nothing chang
   const directory = t.testdir({ hosts: 'a\n' });
   for (const text of ['a\n', 'b\n']) {
     writeFileSync(join(directory, '.hosts.xcatha-new'), 'half');
-    await editNameFile(join(directory, 'hosts'), () => text);
+    await editLatin1File(join(directory, 'hosts'), () => text);
     t.strictSame(readdirSync(directory), ['hosts']);
   }
 });

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { blockedIn } from '../../../../lib/host/network/firewall-probe';
+import { parseBlockedPorts } from '../../../../lib/host/network/firewall-probe';
 import { parseSockets } from '../../../../lib/host/network/sockets';
 
 const dns = { protocol: 'udp', port: 53 } as const;
@@ -11,7 +11,7 @@ function blocked(sets: Record<string, number[]>) {
     { set: { name: 'empty' } },
     ...Object.entries(sets).map(([name, elem]) => ({ set: { name, elem } })),
   ];
-  return blockedIn(JSON.stringify({ nftables }), [dns, zones]);
+  return parseBlockedPorts(JSON.stringify({ nftables }), [dns, zones]);
 }
 
 test('a port is blocked if its probe for the virtual address has not arrived', async (t) => {

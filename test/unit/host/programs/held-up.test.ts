@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import { type Test, test } from 'tap';
 import { run } from '../../../../lib/host/programs/run';
-import { waitWhileHeldUp } from '../../../../lib/host/programs/units';
+import { waitWhileUnitIsBusy } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { fakeClock } from '../../fake-clock';
 import { inAction } from '../../in-action';
@@ -23,7 +23,7 @@ function unit(t: Test, state: (seconds: number) => string, ticks = (_seconds: nu
   );
   return {
     seconds,
-    endsAt: (end: number) => waitWhileHeldUp('named', () => seconds() >= end, 20_000, Deadline.in(280_000)),
+    endsAt: (end: number) => waitWhileUnitIsBusy('named', () => seconds() >= end, 20_000, Deadline.in(280_000)),
   };
 }
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import { test } from 'tap';
-import { identify } from '../../../../lib/host/programs/processes';
+import { identityOf } from '../../../../lib/host/programs/processes';
 import { failureText, run, runOk, useSeparateProcessGroups } from '../../../../lib/host/programs/run';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
@@ -125,5 +125,5 @@ test('in its own process group, a command is stopped together with its children'
     onOutput: () => stop.abort(),
   });
   t.match(result, { code: undefined, timedOut: false, stdout: /^[1-9]\d*$/ });
-  t.ok(await waitUntil(() => identify(Number(result.stdout)) === undefined, Deadline.in(60_000)));
+  t.ok(await waitUntil(() => identityOf(Number(result.stdout)) === undefined, Deadline.in(60_000)));
 });

@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { type Test, test } from 'tap';
-import { readLocalUnits, type Starters, startersOf } from '../../../../lib/host/programs/unit-starters';
+import { activatorsOf, readLocalUnits, type UnitActivators } from '../../../../lib/host/programs/unit-starters';
 import { stopUnit } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { machine, type Program } from '../../agents/machine';
@@ -46,14 +46,14 @@ function show(units: Units): Program {
       .join('\n');
 }
 
-async function startersOfWeb(t: Test, host: Host): Promise<Starters | undefined> {
+async function startersOfWeb(t: Test, host: Host): Promise<UnitActivators | undefined> {
   const { units, links = [], masks = [], files = {}, controlled = [] } = host;
   machine(t, { files, programs: { systemctl: show(units) } });
   for (const path of [...links, ...masks]) {
     mkdirSync(dirname(path), { recursive: true });
     symlinkSync(masks.includes(path) ? '/dev/null' : `/opt/${basename(path).replace('nick', 'web')}`, path);
   }
-  return startersOf(await readLocalUnits(['web', ...controlled], Deadline.in(60_000)), ['web'], controlled)[0];
+  return activatorsOf(await readLocalUnits(['web', ...controlled], Deadline.in(60_000)), ['web'], controlled)[0];
 }
 
 const others: Readonly<Record<string, readonly [Host, ...string[]]>> = {

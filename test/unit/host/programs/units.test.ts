@@ -2,7 +2,7 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import { installedUnit } from '../../../../lib/host/programs/unit-files';
-import { isChanging, stopUnit } from '../../../../lib/host/programs/units';
+import { isUnitInTransition, stopUnit } from '../../../../lib/host/programs/units';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { machine } from '../../agents/machine';
 
@@ -20,7 +20,7 @@ test('a unit in transition is distinguished from one that is down', async (t) =>
     ['killed', state('failed', 999.9), false],
     ['up all the time', state('active', 20), false],
   ];
-  for (const [what, text, changing] of cases) t.equal(isChanging(text, began, now), changing, what);
+  for (const [what, text, changing] of cases) t.equal(isUnitInTransition(text, began, now), changing, what);
 });
 
 test("a unit alias, such as Debian's nfs-kernel-server, resolves to the real unit", async (t) => {

@@ -12,13 +12,13 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
-import { successorPath } from '../../../../lib/host/files/paths';
+import { stagingPath } from '../../../../lib/host/files/paths';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { attach, checkAttachable, detach, withMountDetails } from '../../../../lib/host/storage/attaching';
-import { asidePath, attachmentState, keptNewerDirectories } from '../../../../lib/host/storage/attachment';
-import { adoptReplacement, finishReplacements } from '../../../../lib/host/storage/copy-in';
+import { attachPath, checkPathCanBeShared, detachPath, withMountDetails } from '../../../../lib/host/storage/attaching';
+import { attachmentState, originalPath, unsharedContentDirs } from '../../../../lib/host/storage/attachment';
+import { copyReplacedLink, finishInterruptedCopies } from '../../../../lib/host/storage/copy-in';
 import { mountAt, readMounts } from '../../../../lib/host/storage/mounts';
-import { replacementAt } from '../../../../lib/host/storage/replacement';
+import { linkReplacementAt } from '../../../../lib/host/storage/replacement';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { failureFrom } from '../../support';
 
@@ -39,12 +39,12 @@ const link = 'symlink';
 test('attach makes the path show the shared directory, and detach restores the original', async (t) => {
   const { path, source, attachment } = fixture(t);
   t.equal(attachmentState(attachment), 'detached');
-  await attach(attachment, link, deadline);
+  await attachPath(attachment, link, deadline);
   t.equal(attachmentState(attachment), 'attached');
   t.equal(readlinkSync(path), source);
   t.strictSame(readdirSync(path), ['data']);
-  t.strictSame(readdirSync(asidePath(path)), ['own'], 'the original is kept beside it');
-  await detach(attachment, deadline);
+  t.strictSame(readdirSync(originalPath(path)), ['own'], 'the original is kept beside it');
+  await detachPath(attachment, deadline);
   t.equal(attachmentState(attachment), 'detached');
   t.strictSame(readdirSync(path), ['own']);
   t.strictSame(readdirSync(join(path, '..')), ['xcat'], 'nothing is left beside it');
@@ -52,32 +52,32 @@ test('attach makes the path show the shared directory, and detach restores the o
 
 test('attach and detach are idempotent', async (t) => {
   const { path, attachment } = fixture(t);
-  for (let turn = 0; turn < 2; turn++) await attach(attachment, link, deadline);
+  for (let turn = 0; turn < 2; turn++) await attachPath(attachment, link, deadline);
   t.strictSame(readdirSync(path), ['data']);
-  for (let turn = 0; turn < 2; turn++) await detach(attachment, deadline);
+  for (let turn = 0; turn < 2; turn++) await detachPath(attachment, deadline);
   t.strictSame(readdirSync(path), ['own']);
 });
 
 test('attach creates a missing path, and detach removes it again', async (t) => {
   const { path, source } = fixture(t);
   const attachment = { path: join(path, 'deep', 'er'), source };
-  checkAttachable(attachment, link);
-  await attach(attachment, link, deadline);
+  checkPathCanBeShared(attachment, link);
+  await attachPath(attachment, link, deadline);
   t.strictSame(readdirSync(attachment.path), ['data']);
-  await detach(attachment, deadline);
+  await detachPath(attachment, deadline);
   t.equal(lstatSync(attachment.path, { throwIfNoEntry: false }), undefined);
 });
 
 /** Every state in which a killed attach or detach can leave a path that had an original. */
 const interrupted = {
   'nothing was done yet': () => undefined,
-  'the original was moved aside and there is no link': (path: string) => renameSync(path, asidePath(path)),
+  'the original was moved aside and there is no link': (path: string) => renameSync(path, originalPath(path)),
   'the link exists': (path: string, source: string) => {
-    renameSync(path, asidePath(path));
+    renameSync(path, originalPath(path));
     symlinkSync(source, path);
   },
   'a package recreated the directory while the original was moved aside': (path: string) => {
-    renameSync(path, asidePath(path));
+    renameSync(path, originalPath(path));
     mkdirSync(path);
   },
 };
@@ -86,11 +86,11 @@ for (const [what, interrupt] of Object.entries(interrupted)) {
   test(`attach resumes after an interruption: ${what}`, async (t) => {
     const { path, source, attachment } = fixture(t);
     interrupt(path, source);
-    checkAttachable(attachment, link);
-    await attach(attachment, link, deadline);
+    checkPathCanBeShared(attachment, link);
+    await attachPath(attachment, link, deadline);
     t.strictSame(readdirSync(path), ['data']);
-    t.strictSame(readdirSync(asidePath(path)), ['own']);
-    await detach(attachment, deadline);
+    t.strictSame(readdirSync(originalPath(path)), ['own']);
+    await detachPath(attachment, deadline);
     t.strictSame(readdirSync(path), ['own']);
   });
 }
@@ -99,18 +99,18 @@ for (const [what, interrupt] of Object.entries(interrupted)) {
   test(`detach resumes after an interruption: ${what}`, async (t) => {
     const { path, source, attachment } = fixture(t);
     interrupt(path, source);
-    await detach({ ...attachment, by: link }, deadline);
+    await detachPath({ ...attachment, by: link }, deadline);
     t.strictSame(readdirSync(path), ['own']);
-    t.equal(lstatSync(asidePath(path), { throwIfNoEntry: false }), undefined);
+    t.equal(lstatSync(originalPath(path), { throwIfNoEntry: false }), undefined);
   });
 }
 
 test('detach works without the shared storage', async (t) => {
   const { path, source, attachment } = fixture(t);
-  await attach(attachment, link, deadline);
+  await attachPath(attachment, link, deadline);
   rmSync(source, { recursive: true });
   t.equal(attachmentState(attachment), 'attached', 'a dangling link still counts as attached');
-  await detach(attachment, deadline);
+  await detachPath(attachment, deadline);
   t.strictSame(readdirSync(path), ['own']);
 });
 
@@ -119,17 +119,17 @@ test('a link to another target is refused as foreign and left alone', async (t) 
   rmSync(path, { recursive: true });
   symlinkSync('/elsewhere', path);
   t.equal(attachmentState(attachment), 'foreign');
-  const failure = await failureFrom(() => checkAttachable(attachment, link));
+  const failure = await failureFrom(() => checkPathCanBeShared(attachment, link));
   t.equal(failure.id, 'path-foreign');
   t.match(failure.message, '/elsewhere');
-  await detach(attachment, deadline);
+  await detachPath(attachment, deadline);
   t.equal(readlinkSync(path), '/elsewhere');
 });
 
 /** The local original has been moved aside, and a new directory has replaced the link. */
 function replaced(t: Test) {
   const { path, source, attachment } = fixture(t);
-  renameSync(path, asidePath(path));
+  renameSync(path, originalPath(path));
   mkdirSync(path);
   writeFileSync(join(path, 'newer'), 'newer');
   return { path, source, attachment: { ...attachment, by: link } as const };
@@ -140,43 +140,43 @@ test('attach and detach both keep a directory that has replaced the link', async
     const { path, attachment } = replaced(t);
     const said: string[] = [];
     const say = (text: string) => said.push(text);
-    if (act === 'attach') await attach(attachment, link, deadline, say);
-    else await detach(attachment, deadline, say);
+    if (act === 'attach') await attachPath(attachment, link, deadline, say);
+    else await detachPath(attachment, deadline, say);
     t.strictSame(readdirSync(path), [act === 'attach' ? 'data' : 'own'], act);
     t.strictSame(
-      keptNewerDirectories(path).map((kept) => readdirSync(kept)),
+      unsharedContentDirs(path).map((kept) => readdirSync(kept)),
       [['newer']],
       act,
     );
-    t.match(said, [`${path} had newer content than ${asidePath(path)}`]);
+    t.match(said, [`${path} had newer content than ${originalPath(path)}`]);
   }
 });
 
 test('detach leaves a directory alone unless the path is known to have been a link', async (t) => {
   const { path, source } = replaced(t);
-  await detach({ path, source }, deadline);
-  t.strictSame([readdirSync(path), readdirSync(asidePath(path))], [['newer'], ['own']]);
+  await detachPath({ path, source }, deadline);
+  t.strictSame([readdirSync(path), readdirSync(originalPath(path))], [['newer'], ['own']]);
 });
 
-test('replacementAt reports the size of a directory that replaced a link, and whether it is still growing', async (t) => {
+test('linkReplacementAt reports the size of a directory that replaced a link, and whether it is still growing', async (t) => {
   const { path, attachment } = replaced(t);
   const later = Date.now() + 60_000;
-  t.same(replacementAt(attachment), { size: 'little', isGrowing: true });
-  t.same(replacementAt(attachment, later), { size: 'little', isGrowing: false });
-  t.equal(replacementAt({ ...attachment, by: 'bind' }, later), undefined);
+  t.same(linkReplacementAt(attachment), { size: 'little', isGrowing: true });
+  t.same(linkReplacementAt(attachment, later), { size: 'little', isGrowing: false });
+  t.equal(linkReplacementAt({ ...attachment, by: 'bind' }, later), undefined);
   truncateSync(join(path, 'newer'), 300 * 1024 * 1024);
-  t.same(replacementAt(attachment, later), { size: 'much', isGrowing: false });
+  t.same(linkReplacementAt(attachment, later), { size: 'much', isGrowing: false });
   rmSync(join(path, 'newer'));
-  t.same(replacementAt(attachment, later), { size: 'nothing', isGrowing: false });
+  t.same(linkReplacementAt(attachment, later), { size: 'nothing', isGrowing: false });
   rmSync(path, { recursive: true });
   t.same(
-    replacementAt(attachment),
+    linkReplacementAt(attachment),
     { size: 'nothing', isGrowing: true },
     'just removed, and possibly about to be recreated',
   );
-  t.equal(replacementAt(attachment, later), undefined, 'removed for good');
-  renameSync(asidePath(path), path);
-  t.equal(replacementAt(attachment), undefined, 'the original itself');
+  t.equal(linkReplacementAt(attachment, later), undefined, 'removed for good');
+  renameSync(originalPath(path), path);
+  t.equal(linkReplacementAt(attachment), undefined, 'the original itself');
 });
 
 test('an adopted replacement becomes the shared data, and the previous data is kept beside it', async (t) => {
@@ -184,31 +184,31 @@ test('an adopted replacement becomes the shared data, and the previous data is k
   const shared = dirname(source);
   // A partial copy from an attempt that was killed.
   mkdirSync(join(shared, 'xcat.xcatha-incoming', 'half'), { recursive: true });
-  await adoptReplacement(attachment, shared, deadline);
+  await copyReplacedLink(attachment, shared, deadline);
   t.strictSame(readdirSync(source), ['newer']);
   t.strictSame(readdirSync(`${source}.xcatha-before`), ['data']);
   t.strictSame(readdirSync(shared).sort(), ['xcat', 'xcat.xcatha-before']);
   t.strictSame(readdirSync(`${path}.xcatha-copied`), ['newer']);
-  await detach(attachment, deadline);
+  await detachPath(attachment, deadline);
   t.strictSame(readdirSync(path), ['own']);
 });
 
 test('an interrupted adoption is completed by the next start on any node', async (t) => {
   for (const formerIsThere of [true, false]) {
     const { source, attachment } = fixture(t);
-    renameSync(source, successorPath(source));
+    renameSync(source, stagingPath(source));
     if (formerIsThere) mkdirSync(source);
-    await finishReplacements(dirname(source), [attachment], deadline);
+    await finishInterruptedCopies(dirname(source), [attachment], deadline);
     t.strictSame(readdirSync(source), ['data']);
-    t.notOk(existsSync(successorPath(source)));
+    t.notOk(existsSync(stagingPath(source)));
   }
 });
 
 test('a mount point cannot be attached by symlink, but can by bind mount', async (t) => {
   const attachment = { path: '/proc', source: '/nowhere/proc' };
   t.equal(attachmentState(attachment), 'foreign');
-  t.equal((await failureFrom(() => checkAttachable(attachment, 'symlink'))).id, 'path-mounted');
-  checkAttachable(attachment, 'bind');
+  t.equal((await failureFrom(() => checkPathCanBeShared(attachment, 'symlink'))).id, 'path-mounted');
+  checkPathCanBeShared(attachment, 'bind');
 });
 
 test('a bind mount is recognised as attached even after the shared directory has gone', async (t) => {

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { leaseWaits } from '../../../../lib/host/storage/delays';
-import { awaitDatabaseFiles, recallDelegations } from '../../../../lib/host/storage/delegations';
+import { nfsLeaseWaitTexts } from '../../../../lib/host/storage/delays';
+import { recallDatabaseDelegations, recallDelegations } from '../../../../lib/host/storage/delegations';
 import { readMounts } from '../../../../lib/host/storage/mounts';
 import { leaseSeconds, nfsVersion, returnedDelegations } from '../../../../lib/host/storage/nfs-statistics';
 import { sharedStorage } from '../../../../lib/host/storage/storage';
@@ -13,7 +13,7 @@ import { stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { Failure } from '../../../../lib/ocf/failure';
 import { noLog } from '../../../../lib/ocf/log';
-import { startDuringRecall } from '../../../../lib/services/actions/start-service';
+import { startDuringNfsRecall } from '../../../../lib/services/actions/start-service';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { inAction } from '../../in-action';
 import { compiledProgram, failureFrom } from '../../support';
@@ -66,7 +66,7 @@ async function hold(t: Test, path: string, what: 'lease' | 'lock'): Promise<() =
   return () => holder.stdin.end();
 }
 
-const untilWaiting = () => waitUntil(() => leaseWaits().length > 0, long());
+const untilWaiting = () => waitUntil(() => nfsLeaseWaitTexts().length > 0, long());
 
 test('the lease time, NFS version and count of returned delegations are read for each mount', async (t) => {
   fixture(t);
@@ -106,12 +106,12 @@ test('a start waits beyond its limit for a write that an NFS lease delays, and l
   const release = await hold(t, path, 'lease');
   const start = inStart(() => sharedStorage(shared, long(), limitMs).write(path, 'new'));
   await untilWaiting();
-  t.match(leaseWaits(), [/^xcat-db is waiting for the NFS server to release .*file: .* lease of 60 s/]);
+  t.match(nfsLeaseWaitTexts(), [/^xcat-db is waiting for the NFS server to release .*file: .* lease of 60 s/]);
   release();
   await start;
   t.equal(fs.readFileSync(path, 'utf8'), 'new');
   t.match(lines, [/^waiting for the NFS server/, /has released/]);
-  t.strictSame(leaseWaits(), []);
+  t.strictSame(nfsLeaseWaitTexts(), []);
 });
 
 test('a start whose timeout is shorter than the lease fails with that reason', async (t) => {
@@ -151,7 +151,7 @@ test('a service is started at once during an NFS delegation recall, and retried 
   const failsOnce = async () => {
     if (++tries === 1) throw new Failure('not-visible', 'blocked');
   };
-  const start = inStart(() => startDuringRecall(failsOnce, { data }, unknownSite, long(), noLog));
+  const start = inStart(() => startDuringNfsRecall(failsOnce, { data }, unknownSite, long(), noLog));
   await untilWaiting();
   t.equal(tries, 1);
   release();
@@ -159,14 +159,14 @@ test('a service is started at once during an NFS delegation recall, and retried 
   t.equal(tries, 2);
   t.strictSame([fs.readFileSync(zone, 'utf8'), fs.statSync(zone).mtimeMs], ['zone', mtimeMs], 'no file is changed');
   tries = 0;
-  const withoutRecall = startDuringRecall(failsOnce, { data }, unknownSite, long(), noLog);
+  const withoutRecall = startDuringNfsRecall(failsOnce, { data }, unknownSite, long(), noLog);
   await t.rejects(withoutRecall, { id: 'not-visible' });
 });
 
 test("a database's start waits for a lock on one of its files", async (t) => {
   const { shared, inStart, lines } = fixture(t);
   const release = await hold(t, join(shared, 'file'), 'lock');
-  const start = inStart(() => awaitDatabaseFiles(shared, long()));
+  const start = inStart(() => recallDatabaseDelegations(shared, long()));
   await Promise.race([untilWaiting(), start]);
   release();
   await start;

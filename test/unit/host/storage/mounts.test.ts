@@ -3,9 +3,9 @@ import {
   fileSystemProblem,
   isBindOf,
   isSingleNodeFileSystem,
+  localOnlyFs,
   mountAt,
   mountOf,
-  ownFileSystem,
   parseMounts,
   readMounts,
 } from '../../../../lib/host/storage/mounts';
@@ -101,14 +101,11 @@ test('the root file system, tmpfs and ramfs are recognised as local to the node'
   const memory = parseMounts(
     `${text}50 22 0:50 / /dev/shm rw - tmpfs tmpfs rw\n51 22 0:51 / /ram rw - ramfs ramfs rw\n`,
   );
-  t.equal(ownFileSystem(memory, '/srv/xcat'), 'the root file system of this node');
-  t.equal(ownFileSystem(memory, '/dev/shm/xcat'), 'a tmpfs in the RAM of this node');
-  t.equal(ownFileSystem(memory, '/ram'), 'a ramfs in the RAM of this node');
-  t.equal(ownFileSystem(memory, '/shared/xcat'), undefined);
-  t.equal(
-    ownFileSystem(parseMounts('22 1 0:22 / / rw - tmpfs none rw\n'), '/shared'),
-    'a tmpfs in the RAM of this node',
-  );
+  t.equal(localOnlyFs(memory, '/srv/xcat'), 'the root file system of this node');
+  t.equal(localOnlyFs(memory, '/dev/shm/xcat'), 'a tmpfs in the RAM of this node');
+  t.equal(localOnlyFs(memory, '/ram'), 'a ramfs in the RAM of this node');
+  t.equal(localOnlyFs(memory, '/shared/xcat'), undefined);
+  t.equal(localOnlyFs(parseMounts('22 1 0:22 / / rw - tmpfs none rw\n'), '/shared'), 'a tmpfs in the RAM of this node');
 });
 
 test("file system types are graded as suitable, risky or unusable for xCAT's data", async (t) => {

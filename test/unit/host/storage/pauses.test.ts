@@ -5,15 +5,15 @@ import fc from 'fast-check';
 import { type Test, test } from 'tap';
 import { findProcesses, killProcess } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { endStandstill, hasStalled, noteStandstill } from '../../../../lib/host/standstill';
-import { leaseWaits } from '../../../../lib/host/storage/delays';
+import { clearStall, hasStalled, recordStall } from '../../../../lib/host/standstill';
+import { nfsLeaseWaitTexts } from '../../../../lib/host/storage/delays';
 import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { hasStorageStalled, stuckChild } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
 import { takeOwnership } from '../../../../lib/shared-data/claim';
-import { waitingOutcome } from '../../../../lib/shared-data/monitor';
-import { claimant, owns } from '../../../../lib/shared-data/owner';
+import { stalledStorageOutcome } from '../../../../lib/shared-data/monitor';
+import { ownerIdOf, owns } from '../../../../lib/shared-data/owner';
 import { inAction, skippableUptime } from '../../in-action';
 import { compiledProgram, failureFrom } from '../../support';
 
@@ -39,7 +39,7 @@ function fixture(t: Test) {
         .read(path)
         .then(
           () => 'healthy',
-          async (error) => (await waitingOutcome(error, shared, long())).id,
+          async (error) => (await stalledStorageOutcome(error, shared, long())).id,
         ),
     ).catch(({ id }) => id);
   const resume = async () => {
@@ -110,19 +110,19 @@ for (const action of ['start', 'stop'] as const) {
   test(`a ${action} waits out a pause, and status shows the wait`, async (t) => {
     const { fifo, storage, resume, skip } = fixture(t);
     const read = inAction(action, () => storage().read(fifo));
-    await Promise.race([waitUntil(() => leaseWaits().length > 0, long()), read]);
-    t.match(leaseWaits()[0], /^xcat-db is waiting for the storage under .*shared \(load/);
+    await Promise.race([waitUntil(() => nfsLeaseWaitTexts().length > 0, long()), read]);
+    t.match(nfsLeaseWaitTexts()[0], /^xcat-db is waiting for the storage under .*shared \(load/);
     skip(90);
     await resume();
     t.equal(await read, 'late');
-    t.strictSame(leaseWaits(), []);
+    t.strictSame(nfsLeaseWaitTexts(), []);
   });
 
   test(`a ${action} waits for the child that a monitor has left behind`, async (t) => {
     const { shared, storage, resume, untilWaiting } = fixture(t);
     await untilWaiting();
     const read = inAction(action, () => storage().read(join(shared, 'file')));
-    await Promise.race([waitUntil(() => leaseWaits().length > 0, long()), read]);
+    await Promise.race([waitUntil(() => nfsLeaseWaitTexts().length > 0, long()), read]);
     await resume();
     t.equal(await read, 'text');
   });
@@ -143,8 +143,8 @@ test('a claim of ownership that a storage pause interrupts is retried, and succe
   writeFileSync(program, `mkdir "${marker}" 2>/dev/null && exec cat "${fifo}"\nexec "$@"\n`);
   setSelfCommand(['/bin/sh', program, ...compiledProgram]);
   mkdirSync(join(shared, '.xcatha'));
-  await inAction('start', () => takeOwnership(shared, claimant('mn1'), 30_000, long(), noLog));
-  t.ok(await owns(shared, claimant('mn1'), long()));
+  await inAction('start', () => takeOwnership(shared, ownerIdOf('mn1'), 30_000, long(), noLog));
+  t.ok(await owns(shared, ownerIdOf('mn1'), long()));
   t.strictSame(readers(), [], 'the late write was killed');
 });
 
@@ -175,14 +175,14 @@ test('a stall exceeds its limit if and only if there was no progress for stall_t
     kind: fc.constantFrom('silent', 'silent', 'works', 'answers'),
   });
   const holds = fc.property(fc.array(event, { maxLength: 12 }), (events) => {
-    endStandstill('subject');
+    clearStall('subject');
     let [progress, since] = [0, undefined];
     return events.every(({ seconds, kind }) => {
       skip(seconds);
       if (kind !== 'silent') [progress, since] = [progress + 1, undefined];
-      if (kind === 'answers') return endStandstill('subject') ?? !hasStalled('subject');
+      if (kind === 'answers') return clearStall('subject') ?? !hasStalled('subject');
       const before = uptime();
-      const { isTooLong } = noteStandstill('subject', String(progress));
+      const { isTooLong } = recordStall('subject', String(progress));
       since ??= { before, after: uptime() };
       const isPossible = isTooLong ? uptime() - since.before >= 120 : before - since.after < 120;
       return isPossible && hasStalled('subject') === isTooLong;

@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { uptimeSeconds } from '../../../../lib/host/clock';
-import { identify } from '../../../../lib/host/programs/processes';
+import { identityOf } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { remember } from '../../../../lib/host/run-state';
-import { mountBehindLinks } from '../../../../lib/host/storage/mounts';
+import { storeState } from '../../../../lib/host/run-state';
+import { resolveMount } from '../../../../lib/host/storage/mounts';
 import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { serveStorageRequest } from '../../../../lib/host/storage/storage-child';
-import { stuckChild, stuckRecord } from '../../../../lib/host/storage/stuck-child';
+import { stuckChild, stuckChildStateName } from '../../../../lib/host/storage/stuck-child';
 import { Deadline, waitUntil } from '../../../../lib/ocf/deadline';
 import { fakeClock } from '../../fake-clock';
 import { compiledProgram, failureFrom } from '../../support';
@@ -62,7 +62,7 @@ test('a command gives up on hung storage after its limit, and kills the child', 
     message: /has not answered for \d+ s \(process \d+; load [\d.]+, \d+ in I\/O wait\)$/,
   });
   const pid = Number(/process (\d+)/.exec(failure.message)?.[1]);
-  t.ok(await waitUntil(() => identify(pid) === undefined, Deadline.in(limitMs)), 'it has ended');
+  t.ok(await waitUntil(() => identityOf(pid) === undefined, Deadline.in(limitMs)), 'it has ended');
   const read = storageOf(shared).read(join(shared, 'file'));
   t.strictSame(await read, 'text', 'storage that answers again is used again');
 });
@@ -78,7 +78,7 @@ test('a request whose deadline has expired fails with timeout, and the storage i
 test('while a child hangs no second one is started', async (t) => {
   const shared = fixture(t);
   // This process plays the child that survived SIGKILL.
-  remember(stuckRecord(shared), identify(process.pid));
+  storeState(stuckChildStateName(shared), identityOf(process.pid));
   setSelfCommand(['/nonexistent/program']);
   const failure = await failureFrom(() => storageOf(shared).read(join(shared, 'file')));
   t.match(failure, { id: 'storage-hung', message: `process ${process.pid}` });
@@ -86,7 +86,7 @@ test('while a child hangs no second one is started', async (t) => {
 
 test('a child that has exited, or whose pid was reused, does not count as hung', async (t) => {
   const shared = fixture(t);
-  remember(stuckRecord(shared), { pid: process.pid, startTime: '1' });
+  storeState(stuckChildStateName(shared), { pid: process.pid, startTime: '1' });
   t.strictSame(await storageOf(shared).read(join(shared, 'file')), 'text');
 });
 
@@ -180,7 +180,7 @@ test("a path's file system is found through symbolic links, without accessing th
     mount(join(directory, 'local'), '0:43'),
     mount('/shared/disk', '7:0'),
   ];
-  const device = (path: string) => mountBehindLinks(mounts, path)?.device;
+  const device = (path: string) => resolveMount(mounts, path)?.device;
   t.equal(device('/shared/xcat/nowhere'), '0:42');
   t.equal(device('/shared/disk/xcat'), '7:0', 'a file system that is mounted in another one');
   t.equal(device(join(directory, 'link')), '0:42');

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { strayMounts } from '../../../../lib/host/storage/attaching';
-import { visibleTree } from '../../../../lib/host/storage/local-tree';
+import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
 import { mountFilters, mountsPlan } from '../../../../lib/transfer/copy';
 import { inPlaceCopies } from '../../../../lib/transfer/local-copy';
@@ -44,7 +44,7 @@ test('a removal updates a local disk below a path, and skips an NFS mount and a 
   const mounts = parseMounts(`${host}7 1 8:32 / /install/disk rw - xfs /dev/sdc rw
 8 1 0:50 / /install/filer rw - nfs4 filer:/repos rw
 `);
-  const copies = inPlaceCopies({ path: '/install', source }, visibleTree('/install', mounts));
+  const copies = inPlaceCopies({ path: '/install', source }, fileTreeAt('/install', mounts));
   t.strictSame(
     copies.map(({ to }) => to),
     ['/install', '/install/disk'],

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync, utimesSync } from 'node:fs';
 import { test } from 'tap';
 import { pendingUpgrade } from '../../../../lib/database/mariadb/server';
-import { upgradedUnattended } from '../../../../lib/host/packages';
+import { autoUpgradedPackages } from '../../../../lib/host/packages';
 import { selinuxState } from '../../../../lib/host/selinux';
 import { packagedFileFacts } from '../../../../lib/inspection/facts/packaged-files';
 import { missingKeaDdns } from '../../../../lib/inspection/facts/services';
@@ -132,10 +132,10 @@ test('packages that unattended-upgrades may upgrade are listed, unless they are 
   let dump = 'APT::Periodic::Unattended-Upgrade "0";\n';
   machine(t, { files: { '/usr/bin/unattended-upgrade': '' }, programs: { 'apt-config': () => dump } });
   const packages = ['corosync', 'pacemaker', 'mariadb'];
-  t.strictSame(await upgradedUnattended(packages, soon()), []);
+  t.strictSame(await autoUpgradedPackages(packages, soon()), []);
   const list = 'Unattended-Upgrade::Package-Blacklist';
   dump = `APT::Periodic::Unattended-Upgrade "1";\n${list} "";\n${list}:: "coro";\n${list}:: "mariadb-server.*";\n`;
-  t.strictSame(await upgradedUnattended(packages, soon()), ['pacemaker']);
+  t.strictSame(await autoUpgradedPackages(packages, soon()), ['pacemaker']);
 });
 
 test('each command that opens the firewall has a line of its own, below the first line of the advice', async (t) => {

@@ -4,9 +4,9 @@ import { parseAccountIds } from '../../../../lib/host/accounts';
 import {
   accountDifferences as differentAccounts,
   interfaceDifferences as differentInterfaces,
-  namedInterfaces,
-  ownersCommand,
+  findOwnersCommand,
   parseOwners,
+  tableInterfaces,
 } from '../../../../lib/inspection/facts/node-differences';
 
 /** With the advice as text, and without the guards, which unit/printed-commands runs. */
@@ -35,7 +35,7 @@ test('account names and ids are parsed from /etc/passwd and /etc/group', async (
 test('file owners are listed once each, without root, and root images are not searched', async (t) => {
   t.strictSame(parseOwners('33 33\n0 33\n1001 0\n33 33\nfind: odd words\n'), { users: [33, 1001], groups: [33] });
   t.strictSame(parseOwners(''), { users: [], groups: [] });
-  t.match(ownersCommand(['/install'], 3).join(' '), /^find -H \/install -maxdepth 3 -name rootimg -prune -o /);
+  t.match(findOwnersCommand(['/install'], 3).join(' '), /^find -H \/install -maxdepth 3 -name rootimg -prune -o /);
 });
 
 test('ids that match on all nodes, or conflict with no account, are not reported', async (t) => {
@@ -93,8 +93,8 @@ const adviceFor = (dhcp: string) => interfaceDifferences(configured(dhcp), [mn1,
 
 test("interface names are read from xCAT's tables, except for networks behind a relay", async (t) => {
   const networks = [{ mgtifname: 'eth0' }, { mgtifname: '!remote!eth1' }, { mgtifname: 'eth0' }, {}];
-  t.strictSame(namedInterfaces([{ key: 'dhcpinterfaces', value: 'eth1' }], networks), configured('eth1', ['eth0']));
-  t.strictSame(namedInterfaces([], []), configured(''));
+  t.strictSame(tableInterfaces([{ key: 'dhcpinterfaces', value: 'eth1' }], networks), configured('eth1', ['eth0']));
+  t.strictSame(tableInterfaces([], []), configured(''));
 });
 
 test('no difference is reported if each node has the interfaces named for it', async (t) => {

@@ -55,9 +55,9 @@ const hosts: readonly [title: string, host: Host, loops: boolean][] = [
 
 for (const [title, host, loops] of hosts) {
   test(`a dnsmasq ${title} ${loops ? 'leads' : 'does not lead'} back to named`, async (t) => {
-    const { loopWarnings, resolvingFacts } = withDnsmasq(t, host);
+    const { dnsLoopWarnings, resolvingFacts } = withDnsmasq(t, host);
     t.strictSame((await resolvingFacts(ip, site, [], soon()))?.loops, loops ? ['127.0.1.1'] : []);
-    t.equal((await loopWarnings(site, true, soon())).length, Number(loops));
+    t.equal((await dnsLoopWarnings(site, true, soon())).length, Number(loops));
   });
 }
 
@@ -95,7 +95,7 @@ for (const [title, addresses] of [
 ] as const) {
   test(title, async (t) => {
     const { resolvingFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
-      '../../../../lib/services/running': { running: { all: () => [{ services: [{ name: 'named' }] }] } },
+      '../../../../lib/services/running': { startedState: { all: () => [{ services: [{ name: 'named' }] }] } },
       '../../../../lib/host/network/service-requests': {
         primaryServerOf: async () => undefined,
         askNameServer: async () => addresses,
@@ -108,8 +108,8 @@ for (const [title, addresses] of [
 }
 
 test('the plan reads site.forwarders if named.conf will be generated', async (t) => {
-  const { loopWarnings } = withDnsmasq(t, { files: { '/etc/named.conf': '' } });
+  const { dnsLoopWarnings } = withDnsmasq(t, { files: { '/etc/named.conf': '' } });
   await startUnit('xcatd', soon());
-  t.match(await loopWarnings(site, false, soon()), [/dnsmasq at 127\.0\.1\.1.*no-resolv/]);
-  t.strictSame(await loopWarnings({ ...site, externalDns: true }, false, soon()), []);
+  t.match(await dnsLoopWarnings(site, false, soon()), [/dnsmasq at 127\.0\.1\.1.*no-resolv/]);
+  t.strictSame(await dnsLoopWarnings({ ...site, externalDns: true }, false, soon()), []);
 });

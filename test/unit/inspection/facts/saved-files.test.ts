@@ -8,7 +8,7 @@ import { backupJobFiles, nameFacts } from '../../../../lib/inspection/facts/host
 import { engineProblem } from '../../../../lib/inspection/rules/own-xcat';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCfgloc } from '../../../../lib/xcat/cfgloc';
-import { localSet } from '../../../../lib/xcat/records/local-set';
+import { localSetId } from '../../../../lib/xcat/records/local-set';
 import { readManifest } from '../../../../lib/xcat/records/manifest';
 import { machine } from '../../agents/machine';
 import { checked, passiveFacts } from '../../check/samples';
@@ -39,7 +39,7 @@ for (const [form, text, evidence] of savedHosts) {
 test('/etc/hostname may have a comment, and set.json a BOM', async (t) => {
   const files = { '/etc/hostname': '# by the installer\r\nmn1\r\n', '/var/lib/xcatha/set.json': '\uFEFF{"set":"a"}' };
   machine(t, { files });
-  t.equal(localSet(), 'a');
+  t.equal(localSetId(), 'a');
   t.equal(staticHostname(), 'mn1');
 });
 

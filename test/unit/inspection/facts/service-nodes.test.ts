@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { proveServiceNodes } from '../../../../lib/failover/drill/proofs';
+import { testServiceNodes } from '../../../../lib/failover/drill/proofs';
 import { askServiceNode, locateServiceNodes } from '../../../../lib/inspection/facts/service-nodes';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { unknownSite } from '../../../../lib/xcat/client';
@@ -40,7 +40,7 @@ test('a drill waits for a service node to reconnect, and fails if it does not', 
   const replies = ['', denial, databaseAt('10.0.0.100')];
   machine(t, { programs: { openssl: () => replies.shift() ?? denial } });
   const prove = (nodes?: (typeof sn1)[]) =>
-    proveServiceNodes(nodes, { ip: '10.0.0.100', extraIps: [], site: unknownSite }, new AbortController().signal);
+    testServiceNodes(nodes, { ip: '10.0.0.100', extraIps: [], site: unknownSite }, new AbortController().signal);
   t.match(await prove([sn1]), [{ service: 'sn1', result: 'passed' }]);
   t.match(await prove([sn1]), [{ service: 'sn1', result: 'failed', detail: /denies requests/ }]);
   t.match(await prove(), [{ result: 'skipped' }], 'it says so if the service nodes are unknown');

@@ -2,8 +2,8 @@ import { chmodSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { inventoryText } from '../../../../lib/inspection/facts/own-xcat';
-import { outsidePlaces } from '../../../../lib/inspection/facts/unshared-paths';
-import { leftBehindProblem, remoteDatabaseProblem } from '../../../../lib/inspection/rules/own-xcat';
+import { unsharedPaths } from '../../../../lib/inspection/facts/unshared-paths';
+import { moreLocalNodesProblem, remoteDatabaseProblem } from '../../../../lib/inspection/rules/own-xcat';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { databasePassword } from '../../../../lib/setup/database-preflight';
 import { printed } from '../../support';
@@ -19,7 +19,7 @@ test('the plan summarises the adopted xCAT data in one line', async (t) => {
 });
 
 test('a node is refused if its own xCAT has many more nodes than the shared one', async (t) => {
-  const problem = (own: number, shared: number) => printed(leftBehindProblem)(own, shared, '/shared', 'mn2');
+  const problem = (own: number, shared: number) => printed(moreLocalNodesProblem)(own, shared, '/shared', 'mn2');
   for (const [own, shared] of [
     [0, 0],
     [1, 1],
@@ -48,7 +48,7 @@ test('paths and links that lead outside the copied data are reported', async (t)
     path,
     kind: 'data' as const,
   }));
-  const found = await outsidePlaces(
+  const found = await unsharedPaths(
     places,
     { directory: '/proc/shared', paths: [install], isAttached: false },
     Deadline.in(60_000),

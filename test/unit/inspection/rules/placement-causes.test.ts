@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { remedyText } from '../../../../lib/findings/remedy';
-import { suspects } from '../../../../lib/inspection/rules/placement-causes';
+import { possibleCauses } from '../../../../lib/inspection/rules/placement-causes';
 import { clusterOf } from '../../check/samples';
 
 /** What is said of the rule of --ping for mn1, which has these attributes. */
@@ -13,7 +13,9 @@ async function pingFinding(attributes: string) {
         /<node_state [^>]*uname="mn1"[^>]*>/,
         `$&<instance_attributes id="a">${attributes}</instance_attributes>`,
       );
-  const found = suspects(await clusterOf({ cib }), 'mn1').find(({ elements }) => elements[0]?.attributes.id === 'net');
+  const found = possibleCauses(await clusterOf({ cib }), 'mn1').find(
+    ({ elements }) => elements[0]?.attributes.id === 'net',
+  );
   return { evidence: found?.finding.evidence, advice: remedyText(found?.finding.remedy ?? '') };
 }
 

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import type { CheckFacts } from '../../../../lib/check/inspect';
-import { fencesOf } from '../../../../lib/cluster/fencing/request';
+import { requestedDevices } from '../../../../lib/cluster/fencing/request';
 import { exportsFinding } from '../../../../lib/inspection/rules/services';
 import { storage } from '../../check/defects/edits';
 import { checked, goodFacts, passiveFacts } from '../../check/samples';
@@ -10,8 +10,8 @@ import { checked, goodFacts, passiveFacts } from '../../check/samples';
 const resultOf = (id: string, facts: CheckFacts) => checked(facts).find((one) => one.id === id);
 
 test('--sbd needs no disk where the cluster has diskless SBD', async (t) => {
-  t.same(fencesOf({ sbd: true }, true), []);
-  t.throws(() => fencesOf({ sbd: true }, false), /--sbd: /);
+  t.same(requestedDevices({ sbd: true }, true), []);
+  t.throws(() => requestedDevices({ sbd: true }, false), /--sbd: /);
 });
 
 test('a path outside the shared data gets only a note if it is on network storage', async (t) => {

@@ -2,8 +2,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type Test, test } from 'tap';
 import { uptimeSeconds } from '../../../../lib/host/clock';
-import { remember } from '../../../../lib/host/run-state';
-import { whySkipBmc } from '../../../../lib/pacemaker/fencing/bmc';
+import { storeState } from '../../../../lib/host/run-state';
+import { whySkipBmcLevel } from '../../../../lib/pacemaker/fencing/bmc';
 import { arbiter, cluster, device, ipmi, level } from '../../cluster/fencing/clusters';
 
 const pdu = device('second', 'fence_apc_snmp');
@@ -21,12 +21,12 @@ async function pair(t: Test, ignored: number, second = pdu) {
     [arbiter, device('fence-xcatha-2', 'fence_xcatha'), first, second],
     [level('mn2', 1, 'fence-xcatha,fence-mn2'), ...(second ? [level('mn2', 2, 'fence-xcatha-2,second')] : [])],
   );
-  return () => whySkipBmc(cib, 'mn2', 'mn1');
+  return () => whySkipBmcLevel(cib, 'mn2', 'mn1');
 }
 
 test('an unresponsive BMC is skipped only once per incident', async (t) => {
   const whySkip = await pair(t, Number.POSITIVE_INFINITY);
-  remember('bmc-skipped+mn2', uptimeSeconds() - 3600);
+  storeState('bmc-skipped+mn2', uptimeSeconds() - 3600);
   t.equal(await whySkip(), 'fence-mn2 is skipped for the next fencing level: the BMC at 127.0.0.1 does not answer');
   t.equal(await whySkip(), undefined, 'the second level is not refused');
   t.equal(await whySkip(), undefined, 'the next attempt waits for the BMC');

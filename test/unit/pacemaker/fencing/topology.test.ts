@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { fencingGap } from '../../../../lib/cluster/fencing/gaps';
-import { levelsFor, readFencing, whyConsentIsUnsafe } from '../../../../lib/pacemaker/fencing/topology';
+import { levelsFor, readFencing, whyArbiterMustRefuse } from '../../../../lib/pacemaker/fencing/topology';
 import { arbiter, cluster, device, ipmi, level, ownDevices, ownLevels } from '../../cluster/fencing/clusters';
 
 const more = [
@@ -25,7 +25,7 @@ test('the arbiter may report success if a real device must succeed after it', as
   ];
   for (const levels of safe) {
     const fencing = await withLevels(...levels);
-    t.equal(whyConsentIsUnsafe(fencing, 'mn2', 'mn1'), undefined, levels.join(''));
+    t.equal(whyArbiterMustRefuse(fencing, 'mn2', 'mn1'), undefined, levels.join(''));
     t.equal(fencingGap(fencing, 'mn2', ''), undefined);
   }
 });
@@ -46,10 +46,10 @@ test('a topology in which no real device follows the arbiter is refused, and rep
   ];
   for (const levels of unsafe) {
     const fencing = await withLevels(...levels);
-    t.match(whyConsentIsUnsafe(fencing, 'mn2', 'mn1'), /mn2/, levels.join(''));
+    t.match(whyArbiterMustRefuse(fencing, 'mn2', 'mn1'), /mn2/, levels.join(''));
     t.match(fencingGap(fencing, 'mn2', '')?.evidence, /mn2/);
   }
-  t.match(whyConsentIsUnsafe(await withLevels(...ownLevels), 'MN1', 'mn1'), /a node does not fence itself/);
+  t.match(whyArbiterMustRefuse(await withLevels(...ownLevels), 'MN1', 'mn1'), /a node does not fence itself/);
 });
 
 test('a level is reported as a fencing gap if one of its devices cannot fence the node', async (t) => {

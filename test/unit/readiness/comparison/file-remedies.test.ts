@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
-import { measure } from '../../../../lib/readiness/comparison/measure';
+import { scanHost } from '../../../../lib/readiness/comparison/measure';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
 import { remedyLines } from '../../printed';
 import { key, minute, onHost } from './hosts';
@@ -57,7 +57,7 @@ async function pair(
     const rpm = () => `installed httpd ${versions[nodes.indexOf(node)]}\n ${top}/packaged\n`;
     const files = { '/etc/corosync/corosync.conf': corosync, '/usr/bin/rpm': '', '/etc/machine-id': node.repeat(2) };
     const work = async () => ({
-      ...(await measure({ isActive: node === 'mn1', scope }, key, {}, minute())).listing,
+      ...(await scanHost({ isActive: node === 'mn1', scope }, key, {}, minute())).listing,
       node,
     });
     return on(node, () => onHost(t, node, { files, programs: { rpm } }, work));

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { measure } from '../../../../lib/readiness/comparison/measure';
+import { scanHost } from '../../../../lib/readiness/comparison/measure';
 import { type MachineOptions, machine, type Program } from '../../agents/machine';
 
 export const key = Buffer.alloc(32, 1);
@@ -33,5 +33,5 @@ export async function onHost<T>(t: Test, name: string, options: MachineOptions, 
 
 export async function listed(isActive = false) {
   const scope = { shared: ['/install', '/tftpboot'], following: ['/install', '/tftpboot'], setUpAt: 0 };
-  return (await measure({ isActive, scope }, key, {}, minute())).listing;
+  return (await scanHost({ isActive, scope }, key, {}, minute())).listing;
 }

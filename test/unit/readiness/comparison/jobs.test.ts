@@ -2,7 +2,7 @@ import { chmodSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { remedyText } from '../../../../lib/findings/remedy';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
-import { jobFinding, unguardedFindings } from '../../../../lib/readiness/comparison/state-findings';
+import { jobFinding, passiveJobFindings } from '../../../../lib/readiness/comparison/state-findings';
 import { remedyLines } from '../../printed';
 import { listed, onHost } from './hosts';
 
@@ -17,7 +17,7 @@ function hostWith(t: Test, node: string, files: Record<string, string>) {
 
 async function unguarded(t: Test, files: Record<string, string>): Promise<string[]> {
   const { jobs } = await hostWith(t, 'mn1', files);
-  return unguardedFindings(jobs).map(
+  return passiveJobFindings(jobs).map(
     ({ evidence, remedy }) => `${evidence.replace(/, also.*/, '')}; ${remedyText(remedy)}`,
   );
 }

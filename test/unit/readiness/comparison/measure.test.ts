@@ -4,9 +4,9 @@ import { findingText } from '../../../../lib/findings/finding';
 import { remedyText } from '../../../../lib/findings/remedy';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { comparisons, findingsOf } from '../../../../lib/readiness/comparison/comparisons';
-import { measure } from '../../../../lib/readiness/comparison/measure';
+import { scanHost } from '../../../../lib/readiness/comparison/measure';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
-import { clusterMountPoints, namedOnHost, networksIn } from '../../../../lib/readiness/comparison/scope';
+import { clusterMountPoints, configuredLocalPaths, networksIn } from '../../../../lib/readiness/comparison/scope';
 import { key, listed, minute, onHost } from './hosts';
 
 interface Preparation {
@@ -35,7 +35,7 @@ async function findings(
     onHost(t, node, { files: { ...files, ...software }, programs: { rpm } }, async () => {
       prepare?.();
       return {
-        ...(await measure({ isActive: node === 'mn1', scope, ignoredByOthers }, key, {}, minute())).listing,
+        ...(await scanHost({ isActive: node === 'mn1', scope, ignoredByOthers }, key, {}, minute())).listing,
         node,
       };
     });
@@ -114,7 +114,7 @@ test('a missing file that a package owns, a table or an include names, or a prog
 test("files below /opt/xcat that xCAT's tables name are compared, with their includes", async (t) => {
   const files = { '/opt/xcat/share/a.tmpl': '#INCLUDE:/opt/xcat/share/post#', '/opt/xcat/share/post': '' };
   const tables = { linuximage: [{ imagename: 'a', template: '/opt/xcat/share/a.tmpl' }] };
-  t.same(await onHost(t, 'mn1', { files }, async () => namedOnHost(tables, '/shared')), Object.keys(files));
+  t.same(await onHost(t, 'mn1', { files }, async () => configuredLocalPaths(tables, '/shared')), Object.keys(files));
 });
 
 test('identical links to a host-specific file are not reported, unless it is an account database', async (t) => {
@@ -308,9 +308,9 @@ test('a run without changes reads no file, and does not query the package manage
     const { scope } = await listed();
     const later = Date.now() + 60_000;
     const now = t.capture(Date, 'now', () => later);
-    const first = await measure({ isActive: false, scope }, key, {}, minute());
+    const first = await scanHost({ isActive: false, scope }, key, {}, minute());
     const opened = ['readFileSync', 'openSync'].map((name) => t.capture(fs, name, fs[name]));
-    const second = await measure({ isActive: false, scope }, key, JSON.parse(JSON.stringify(first.memory)), minute());
+    const second = await scanHost({ isActive: false, scope }, key, JSON.parse(JSON.stringify(first.memory)), minute());
     const paths = opened.flatMap((calls) => calls.args().map(([path]) => path));
     for (const calls of [now, ...opened]) calls.restore();
     t.same(

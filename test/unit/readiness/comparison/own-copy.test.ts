@@ -1,8 +1,8 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { searchOwnCopy, writtenList } from '../../../../lib/readiness/comparison/own-copy';
-import { rememberAttached } from '../../../../lib/xcat/attached';
+import { findPassiveWrites, writtenFiles } from '../../../../lib/readiness/comparison/own-copy';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached';
 import { machine } from '../../agents/machine';
 import { minute } from './hosts';
 
@@ -21,7 +21,8 @@ function passiveNode(t: Test) {
   };
   const since = tick();
   while (tick() === since);
-  return (slice = minute()) => searchOwnCopy({ since: { '/install': since }, isIgnored: () => false, slice }, minute());
+  return (slice = minute()) =>
+    findPassiveWrites({ since: { '/install': since }, isIgnored: () => false, slice }, minute());
 }
 
 test('a write on the passive node is reported until the file is deleted, even with an old mtime', async (t) => {
@@ -32,7 +33,7 @@ test('a write on the passive node is reported until the file is deleted, even wi
   utimesSync('/install/new/a.rpm', 1, 1);
   writeFileSync('/install/a/old', 'edited');
   t.same((await search()).files, ['/install/a/old', '/install/new/a.rpm']);
-  t.equal(readFileSync(writtenList, 'utf8'), '/install/a/old\0/install/new/a.rpm');
+  t.equal(readFileSync(writtenFiles, 'utf8'), '/install/a/old\0/install/new/a.rpm');
   rmSync('/install/new/a.rpm');
   t.same((await search()).files, ['/install/a/old']);
 });
@@ -63,7 +64,7 @@ test('a new file in the top directory is found while a search is still in progre
 
 test('no search runs while the shared data is attached', async (t) => {
   const search = passiveNode(t);
-  rememberAttached('xcat-shareddata', { directory: '/shared', attachments: [] });
+  recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments: [] });
   t.equal(await search(), undefined);
 });
 
@@ -73,5 +74,5 @@ test('a file that was found is still reported after a later set-up and a reboot'
   await search();
   rmSync('/run/xcatha-compare/own-copy.json');
   const later = { since: { '/install': Date.now() + 60_000 }, isIgnored: () => false, slice: minute() };
-  t.same((await searchOwnCopy(later, minute())).files, ['/install/a/new']);
+  t.same((await findPassiveWrites(later, minute())).files, ['/install/a/new']);
 });

@@ -6,7 +6,7 @@ import { render } from '../../../../lib/findings/render';
 import { readPeers } from '../../../../lib/readiness/comparison/facts';
 import { comparisonForPlan } from '../../../../lib/readiness/comparison/plan';
 import { currentKey, refreshReport } from '../../../../lib/readiness/comparison/refresh';
-import { publishHead, publishListing } from '../../../../lib/readiness/comparison/report';
+import { publishHeader, publishListing } from '../../../../lib/readiness/comparison/report';
 import { machine } from '../../agents/machine';
 import { listing } from '../../check/reports';
 import { attributeStore, key, minute, onHost } from './hosts';
@@ -26,7 +26,7 @@ async function published(t: Test, sent: ReturnType<typeof listing>) {
   const { values, on } = attributeStore();
   machine(t, { programs: { attrd_updater: on('mn1') } });
   const pages = await publishListing(sent, 'id', key, minute());
-  await publishHead({ boot: 'b', at: 1, demands: [], id: 'id', scopeId: '', isActive: false, pages }, key, minute());
+  await publishHeader({ boot: 'b', at: 1, demands: [], id: 'id', scopeId: '', isActive: false, pages }, key, minute());
   return values;
 }
 

@@ -1,6 +1,13 @@
 import { inflateSync } from 'node:zlib';
 import { type Test, test } from 'tap';
-import { decrypt, encrypterFor, messageText, newKeys, pack, partsOf } from '../../../../lib/runner/relay/encryption';
+import {
+  decrypt,
+  encrypterFor,
+  messageText,
+  newKeys,
+  pack,
+  splitMessage,
+} from '../../../../lib/runner/relay/encryption';
 
 const own = 'xcatha-relay-mn2-message';
 
@@ -78,7 +85,7 @@ test('a request in the node attribute, which no ACL protects, is refused with th
   const keys = newKeys();
   attributes.set('mn2', messageText('request', [keys.getPublicKey(), pack({ name: 'look', details: {} })]));
   await serveRequests(async () => 'the host keys');
-  t.strictSame(decrypt(keys, partsOf(attributes.get('mn2'), 'answer') ?? []), {
+  t.strictSame(decrypt(keys, splitMessage(attributes.get('mn2'), 'answer') ?? []), {
     error: 'its xcatha is newer: install the same release on mn2, and run the command again',
   });
 });
@@ -86,7 +93,7 @@ test('a request in the node attribute, which no ACL protects, is refused with th
 test('an answer in the node attribute is ignored', async (t) => {
   const { send, properties, attributes } = cluster(t);
   const { answered } = await send({ name: 'look' });
-  const [key] = partsOf(properties.get(own), 'request') as [Buffer];
+  const [key] = splitMessage(properties.get(own), 'request') as [Buffer];
   attributes.set('mn2', messageText('answer', encrypterFor(key)({ value: 'other keys' })));
   await t.rejects(answered, /no answer from the active node/);
 });

@@ -9,7 +9,7 @@ test('publishing the running requests is retried after a failure', async (t) => 
   const { trackRequests } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => ++rounds < 5 },
     // A lab on this machine may be running xCAT requests.
-    [`${lib}/host/programs/processes`]: { findProcesses: () => [], withoutChildren: () => [] },
+    [`${lib}/host/programs/processes`]: { findProcesses: () => [], topLevelPids: () => [] },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/node-attributes`]: {
       nodeAttributes: {},
@@ -27,7 +27,7 @@ test("the processes that block the disk's unmount are published when the list ch
   const published: unknown[] = [];
   const { trackDiskHolders } = t.mockRequire(`${lib}/services/clients/client-tracker`, {
     'node:timers/promises': { setTimeout: async () => rounds.length > 0 },
-    [`${lib}/host/storage/disk-holders`]: { endangeredProcesses: async () => rounds.shift() },
+    [`${lib}/host/storage/disk-holders`]: { processesToBeKilled: async () => rounds.shift() },
     [`${lib}/pacemaker/installation`]: { pacemakerRuns: () => true },
     [`${lib}/pacemaker/attribute-records`]: { publishRecord: async (_, names) => published.push(names) },
   });

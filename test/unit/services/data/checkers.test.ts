@@ -1,8 +1,8 @@
 import tap from 'tap';
-import { checkerAnswer } from '../../../../lib/services/data/checkers';
+import { parseCheckerResult } from '../../../../lib/services/data/checkers';
 
 const verdict = (code: number | undefined, stderr: string, stdout = '') =>
-  checkerAnswer({ command: 'check', code, stdout, stderr, timedOut: false, missing: false }, '/etc/main');
+  parseCheckerResult({ command: 'check', code, stdout, stderr, timedOut: false, missing: false }, '/etc/main');
 
 tap.test("a rejection has the file and line of each checker's first error", async (t) => {
   const isc = '/etc/b line 3: semicolon expected.\nfoo;\n ^\n/etc/main line 1: /etc/b: bad parse.';

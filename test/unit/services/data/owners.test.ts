@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { noLog } from '../../../../lib/ocf/log';
-import { roleStateIn } from '../../../../lib/role-state/role-state';
+import { savedStateIn } from '../../../../lib/role-state/role-state';
 import { restoreServiceData } from '../../../../lib/services/data/restore';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
@@ -36,8 +36,8 @@ function zones(t: Test, failingCall = 0) {
   const startWith = (ids: Ids) => {
     for (const path of ['/etc/passwd', '/etc/group'])
       writeFileSync(path, `bind:x:${ids.bind}:\nnamed:x:${ids.named}:\n`);
-    const roleState = roleStateIn('/shared', Deadline.in(600_000));
-    return restoreServiceData('xcat-network', [{ name: 'named', units: ['named'] }], unknownSite, roleState, noLog);
+    const savedState = savedStateIn('/shared', Deadline.in(600_000));
+    return restoreServiceData('xcat-network', [{ name: 'named', units: ['named'] }], unknownSite, savedState, noLog);
   };
   const haveOwners = (ids: Ids) => {
     t.strictSame(files, filesFor(ids));

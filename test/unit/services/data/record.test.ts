@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { roleStateIn } from '../../../../lib/role-state/role-state';
+import { savedStateIn } from '../../../../lib/role-state/role-state';
 import { readDataRecord, saveServiceFiles } from '../../../../lib/services/data/record';
 import { machine } from '../../agents/machine';
 
@@ -20,9 +20,9 @@ async function savedWith(t: Test, interfaces: readonly string[]) {
       '/sys/class/net/eth1/operstate': 'down\n',
     },
   });
-  const roleState = roleStateIn('/shared', Deadline.in(60_000));
-  await saveServiceFiles(['dhcpd'], roleState);
-  return readDataRecord(roleState, 'dhcpd');
+  const savedState = savedStateIn('/shared', Deadline.in(60_000));
+  await saveServiceFiles(['dhcpd'], savedState);
+  return readDataRecord(savedState, 'dhcpd');
 }
 
 test("an interface that is new in Kea's configuration is recorded for the next node", async (t) => {

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { withServers } from '../../../../lib/services/data/peer-addresses';
+import { replaceDhcpServers } from '../../../../lib/services/data/peer-addresses';
 import { replaceHostsInText } from '../../../../lib/services/data/settings';
 import { withVirtualAddresses as correctedDhcp } from '../../../../lib/services/dhcp/configuration';
 import { withVirtualAddresses as correctedDns } from '../../../../lib/services/dns/addresses';
@@ -47,7 +47,7 @@ export function rewritten(server: Sampled, original: string): string {
     const routes = [{ ip: '10.0.0.0', prefix: 24, via: '10.0.0.1' }];
     return correctedDns(new Map([['', text]]), virtual, routes).get('') ?? text;
   }
-  const text = withServers(original, hosts);
+  const text = replaceDhcpServers(original, hosts);
   return correctedDhcp(server === 'dhcpd' ? 'isc' : 'kea', new Map([['', text]]), virtual, []).files.get('') ?? text;
 }
 

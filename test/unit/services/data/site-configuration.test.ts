@@ -1,10 +1,6 @@
 import { type Test, test } from 'tap';
-import { mentionsPlan, readdressPlan, readdressProblems } from '../../../../lib/readdressing/service-files';
-import {
-  configurationPlaces,
-  readdressedFiles,
-  siteConfigurations,
-} from '../../../../lib/services/data/site-configuration';
+import { hostMentionLines, readdressPlan, readdressProblems } from '../../../../lib/readdressing/service-files';
+import { includedFiles, readdressedFiles, siteConfigurations } from '../../../../lib/services/data/site-configuration';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine } from '../../agents/machine';
 import { hosts } from './rewrite-samples';
@@ -66,7 +62,7 @@ zone "b.test" { type slave; masters { 10.0.0.9; }; file "b/db.b"; };
     '/var/cache/bind/more': '$INCLUDE "/srv/dns/deep" sub\n',
   });
   t.same(
-    configurationPlaces(found, site).map(({ path }) => path),
+    includedFiles(found, site).map(({ path }) => path),
     [
       '/etc/bind/named.conf',
       '/srv/acl.conf',
@@ -99,7 +95,7 @@ test('only settings that name the host as a server are changed', async (t) => {
 });
 
 const pathsOf = (t: Test, files: Readonly<Record<string, string>>) =>
-  configurationPlaces(configurations(t, files), site).map(({ path }) => path);
+  includedFiles(configurations(t, files), site).map(({ path }) => path);
 
 test("named's includes are relative to its directory, and may have wildcards anywhere", async (t) => {
   const included = { '/srv/more.conf': 'ZONE "xl.test" { };', '/srv/a/z.conf': '', '/srv/z1.conf': '' };
@@ -121,7 +117,7 @@ test("logs, keys, journals, leases and conserver's includes are shared; a log in
     '/srv/old.cf': '',
   });
   t.same(
-    configurationPlaces(found, site).map(({ path }) => path),
+    includedFiles(found, site).map(({ path }) => path),
     ['/srv/keys', '/srv/journals', '/var/log/dns', '/srv/dhcp', '/srv/racks.cf'],
   );
   t.same(found[0]?.hostPaths, ['/var/named', '/var/log/b']);
@@ -138,7 +134,7 @@ test('the plan counts the settings that change, and lists the other mentions of 
       { "code": 252, "data": "http://mn1/" }, { "code": 121, "data": "180A09000A000001" } ] }`,
   });
   t.same(
-    found.flatMap((one) => [...readdressPlan(one, hosts), ...mentionsPlan(one, hosts)]),
+    found.flatMap((one) => [...readdressPlan(one, hosts), ...hostMentionLines(one, hosts)]),
     [
       'replace the address in /etc/named.conf: listen-on, notify-source',
       'leave unchanged in /etc/named.conf, for you to review: 10.0.0.2 in allow-transfer (line 2)',

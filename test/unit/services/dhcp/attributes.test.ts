@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../../../lib/services/dhcp/attributes';
-import { type Placement, probedInterface } from '../../../../lib/services/dhcp/placement';
+import { type NodeNics, probedInterface } from '../../../../lib/services/dhcp/placement';
 import type { Row } from '../../../../lib/xcat/client';
 import type { AttributeChange } from '../../../../lib/xcat/tables';
 
@@ -8,7 +8,7 @@ const vip = '10.0.0.100';
 const resolved = new Map(Object.entries({ 'mn1-b': '10.1.0.1', 'xcatmn-b': '10.1.0.100' }));
 
 /** The interfaces of each host, in the order of the networks 10.0.0.0 and 10.1.0.0; none for a host that is not set up. */
-function pair(mn1: string, mn2: string, changes: Partial<Placement> = {}): Placement {
+function pair(mn1: string, mn2: string, changes: Partial<NodeNics> = {}): NodeNics {
   const host = (number: number, nics: string) => ({
     node: `mn${number}`,
     addresses: nics
@@ -43,7 +43,7 @@ function tables(site: Row = {}, main: Row = {}, second: Row = {}, noderes: Row[]
 
 const hierarchy = [{ node: 'rack1', servicenode: 'sn1' }];
 const texts = (wrong: AttributeChange[]) => wrong.map((one) => `${one.object} ${one.attribute}=${one.wanted}`.trim());
-const interfacesFor = (given: ReturnType<typeof tables>, placement: Placement) =>
+const interfacesFor = (given: ReturnType<typeof tables>, placement: NodeNics) =>
   wrongInterfaces(given, placement).find(({ attribute }) => attribute === 'dhcpinterfaces')?.wanted;
 
 test('a value of site.dhcpinterfaces that works on both hosts stays', async (t) => {
@@ -151,7 +151,7 @@ test('a removal leaves nothing that depends on the virtual address', async (t) =
   );
 });
 
-const dnsFor = (dnsinterfaces: string, placement: Placement, noderes: Row[] = []) =>
+const dnsFor = (dnsinterfaces: string, placement: NodeNics, noderes: Row[] = []) =>
   wrongInterfaces(tables({ dnsinterfaces }, {}, {}, noderes), placement, resolved).find(
     ({ attribute }) => attribute === 'dnsinterfaces',
   )?.wanted;

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { afterMove, withServers } from '../../../../lib/services/data/peer-addresses';
+import { readdressConfig, replaceDhcpServers } from '../../../../lib/services/data/peer-addresses';
 import { chooseDhcp } from '../../../../lib/services/dhcp/dhcpd';
 import { type DhcpBackend, distributionOf } from '../../../../lib/xcat/distribution';
 
@@ -51,15 +51,15 @@ host mn1 { hardware ethernet 52:54:00:00:00:01; fixed-address 10.0.0.1; }
     ['10.0.0.1', '10.0.0.100'],
     ['10.5.0.1', '10.5.0.2'],
   ]);
-  t.equal(withServers(isc('10.0.0.1'), servers), isc('10.0.0.100'));
-  t.equal(withServers(isc('10.5.0.1'), servers), isc('10.5.0.2'), 'another network has a server of its own');
+  t.equal(replaceDhcpServers(isc('10.0.0.1'), servers), isc('10.0.0.100'));
+  t.equal(replaceDhcpServers(isc('10.5.0.1'), servers), isc('10.5.0.2'), 'another network has a server of its own');
   const kea = (address: string) =>
     JSON.stringify({ 'next-server': address, reservations: [{ 'ip-address': '10.0.0.1' }] }, null, 3);
-  t.equal(withServers(kea('10.0.0.1'), servers), kea('10.0.0.100'));
-  t.equal(withServers(kea('10.0.0.3'), servers), kea('10.0.0.3'));
+  t.equal(replaceDhcpServers(kea('10.0.0.1'), servers), kea('10.0.0.100'));
+  t.equal(replaceDhcpServers(kea('10.0.0.3'), servers), kea('10.0.0.3'));
   const ddns = (address: string) =>
     JSON.stringify({ DhcpDdns: { 'dns-servers': [{ 'ip-address': address }] } }, null, 3);
-  t.equal(withServers(ddns('10.0.0.1'), servers), ddns('10.0.0.100'), 'where Kea sends the names of leases');
+  t.equal(replaceDhcpServers(ddns('10.0.0.1'), servers), ddns('10.0.0.100'), 'where Kea sends the names of leases');
 });
 
 test('a one-line host declaration keeps its address and gets the new server, also if that is a name', async (t) => {
@@ -69,7 +69,7 @@ test('a one-line host declaration keeps its address and gets the new server, als
   ]);
   const host = (address: string, name: string) =>
     `host mn1 { fixed-address 10.0.0.1; next-server ${address}; option ntp-servers ${name}; option host-name "mn1"; }\nlease 10.0.0.1 {\n`;
-  t.equal(withServers(host('10.0.0.1', 'MN1'), servers), host('10.0.0.100', '10.0.0.100'));
+  t.equal(replaceDhcpServers(host('10.0.0.1', 'MN1'), servers), host('10.0.0.100', '10.0.0.100'));
 });
 
 test("after a move, listen-on gets the new node's addresses, and other address lists are kept", async (t) => {
@@ -82,13 +82,13 @@ test("after a move, listen-on gets the new node's addresses, and other address l
 };
 `;
   const servers = new Map([['10.5.0.1', '10.5.0.2']]);
-  t.equal(afterMove(conf('10.5.0.1'), { servers, listeners: servers }, 'named'), conf('10.5.0.2'));
+  t.equal(readdressConfig(conf('10.5.0.1'), { servers, listeners: servers }, 'named'), conf('10.5.0.2'));
 });
 
 test('after a move named listens on the own address of the new host, and sends from the virtual one', async (t) => {
   const hosts = { servers: new Map([['10.0.0.1', '10.0.0.100']]), listeners: new Map([['10.0.0.1', '10.0.0.2']]) };
   const conf = (list: string, source: string) => `listen-on { ${list} /* } 10.0.0.1 */ }; notify-source ${source};`;
-  const moved = (list: string) => afterMove(conf(list, '10.0.0.1'), hosts, 'named');
+  const moved = (list: string) => readdressConfig(conf(list, '10.0.0.1'), hosts, 'named');
   t.equal(moved('10.0.0.100; 10.0.0.1;'), conf('10.0.0.100; 10.0.0.2;', '10.0.0.100'));
   t.equal(moved('10.0.0.1; 10.0.0.2;'), conf('10.0.0.1; 10.0.0.2;', '10.0.0.100'), 'a list with both hosts stays');
 });
@@ -98,5 +98,5 @@ test('addresses in comments are not replaced, and statements beside comments are
   const isc = (ip: string) =>
     `# the range of 10.0.0.1, 19" rack\nnext-server ${ip}; # was 10.0.0.1\noption wpad "http://${ip}/#10.0.0.1";\n`;
   const kea = (ip: string) => `{ // 10.0.0.1\n/* 10.0.0.1\n*/ "comment": "on \\"10.0.0.1\\"", "next-server": "${ip}" }`;
-  for (const conf of [isc, kea]) t.equal(withServers(conf('10.0.0.1'), servers), conf('10.0.0.100'));
+  for (const conf of [isc, kea]) t.equal(replaceDhcpServers(conf('10.0.0.1'), servers), conf('10.0.0.100'));
 });

@@ -15,8 +15,8 @@ async function afterHook(t: Test, whileChecking: (path: string) => void): Promis
   const { correctDhcpConfiguration } = t.mockRequire(`${lib}/services/dhcp/configuration`, {
     [`${lib}/services/dhcp/dhcpd`]: { iscConfigurations: [path] },
     [`${lib}/vip/state`]: { virtualAddressesHere: () => [{ ip: '10.0.0.100', prefix: 24 }] },
-    [`${lib}/host/network/addresses`]: { heldAddresses: async () => [{ ip: '10.0.0.1', prefix: 24 }] },
-    [`${lib}/services/data/checkers`]: { rejectionOfRewrite: async () => whileChecking(path) },
+    [`${lib}/host/network/addresses`]: { nicAddresses: async () => [{ ip: '10.0.0.1', prefix: 24 }] },
+    [`${lib}/services/data/checkers`]: { checkNewConfig: async () => whileChecking(path) },
   });
   await correctDhcpConfiguration('isc');
   return readFileSync(path, 'utf8');

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { pointingToHosts } from '../../../../lib/services/dns/host-records';
+import { recordsPointingToHosts } from '../../../../lib/services/dns/host-records';
 import { recordsIn } from '../../../../lib/services/dns/own-records';
 
 const hosts = new Map(['10.0.0.1', 'mn1', 'mn1.cluster'].map((host) => [host, '10.0.0.100']));
@@ -8,7 +8,7 @@ const zones = [
   { name: 'ext.example.', updateKeys: [] },
 ];
 const found = (lines: readonly string[]) =>
-  pointingToHosts(recordsIn(lines.map((line) => line.replace(' ', '\t60 IN ')).join('\n')), zones, hosts);
+  recordsPointingToHosts(recordsIn(lines.map((line) => line.replace(' ', '\t60 IN ')).join('\n')), zones, hosts);
 
 test('records that makedns writes are not listed', async (t) => {
   const generated = [

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { test } from 'tap';
 import { exitReasons } from '../../../../lib/ocf/exit-reasons';
 import {
-  decide,
+  diagnoseService,
   longestRestart,
   outcomeOf,
   problemOf,
-  resourceTable,
+  resourceDiagnoses,
   type ServiceFacts,
-  serviceTable,
+  serviceDiagnoses,
 } from '../../../../lib/services/monitor/diagnosis';
 import { sourceTree } from '../../support';
 
@@ -136,7 +136,8 @@ rule(
   'a lost process or wrong-data is never attributed to a wait for the database',
   ({ services }) =>
     troubled(services).some((one) => one.databaseWait && (one.loss || problemOf(one).id === 'wrong-data')),
-  ({ services }) => services.every((one) => !decide(one)?.row.ids.includes('db-locked') || waitsForDatabase(one)),
+  ({ services }) =>
+    services.every((one) => !diagnoseService(one)?.row.ids.includes('db-locked') || waitsForDatabase(one)),
 );
 
 rule(
@@ -166,8 +167,8 @@ rule(
 );
 
 test('every row of the decision table is reachable, and gives exactly its listed exit reasons', async (t) => {
-  const diagnoses = cases.flatMap(({ services }) => services.flatMap((one) => decide(one) ?? []));
-  for (const row of serviceTable) {
+  const diagnoses = cases.flatMap(({ services }) => services.flatMap((one) => diagnoseService(one) ?? []));
+  for (const row of serviceDiagnoses) {
     const given = [...new Set(diagnoses.filter((diagnosis) => diagnosis.row === row).map(({ id }) => id))];
     if (row.ids.length > 0) t.strictSame(given.sort(), row.ids.toSorted(), row.when);
     else t.ok(given.length > 0, row.when);
@@ -177,7 +178,7 @@ test('every row of the decision table is reachable, and gives exactly its listed
 test('docs/design.md shows the same decision tables as the code', async (t) => {
   const page = readFileSync(join(sourceTree, 'docs/design.md'), 'utf8');
   const shown = page.split('\n').filter((line) => /^\| .* \| (1|190) \| .* \|$/.test(line));
-  const rows = [...serviceTable, ...resourceTable].map(({ when, result, ids }) => {
+  const rows = [...serviceDiagnoses, ...resourceDiagnoses].map(({ when, result, ids }) => {
     const reasons = ids.map((id) => `\`${id}\``).join(', ') || 'that of the problem';
     return `| ${when} | ${result === 'failed' ? 1 : 190} | ${reasons} |`;
   });

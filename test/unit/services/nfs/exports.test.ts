@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { configuredExports } from '../../../../lib/host/exports';
 import { nfsSetting } from '../../../../lib/host/nfs/settings';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { type RoleState, roleStateIn } from '../../../../lib/role-state/role-state';
+import { type SavedState, savedStateIn } from '../../../../lib/role-state/role-state';
 import {
   installExports,
   makeExportsPermanent,
@@ -12,36 +12,36 @@ import {
   saveInitialExports,
   withdrawExports,
 } from '../../../../lib/services/nfs/exports';
-import { exportsBelongToRole } from '../../../../lib/services/nfs/service';
-import { rememberAttached } from '../../../../lib/xcat/attached';
+import { exportsOnlyShared } from '../../../../lib/services/nfs/service';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached';
 import { machine } from '../../agents/machine';
 
 const places = ['/install', '/srv/b\u00fccher'];
 const more = '/etc/exports.d/site.exports';
 const exported = () => configuredExports().map(({ path, client }) => `${path} ${client}`);
 
-function node(t: Test, files: Readonly<Record<string, string>>): RoleState {
+function node(t: Test, files: Readonly<Record<string, string>>): SavedState {
   machine(t, { files });
   share(places);
-  return roleStateIn('/shared', Deadline.in(60_000));
+  return savedStateIn('/shared', Deadline.in(60_000));
 }
 
 function share(paths: readonly string[]): void {
   const attachments = paths.map((path) => ({ path, source: `/shared${path}` }));
-  rememberAttached('xcat-shareddata', { directory: '/shared', attachments });
+  recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments });
 }
 
 test("a node's own exports files are restored byte for byte after it has been active", async (t) => {
-  const roleState = node(t, { [more]: '"/srv/b\u00fccher" c(ro)\r\n' });
+  const savedState = node(t, { [more]: '"/srv/b\u00fccher" c(ro)\r\n' });
   const own = Buffer.from('# caf\xe9 \\\n/install a(ro) \\\n  b(rw) # $& \\\n/home d(rw)\n\n/install/x e', 'latin1');
   writeFileSync('/etc/exports', own);
   const all = exported();
-  await saveInitialExports(places, roleState);
+  await saveInitialExports(places, savedState);
   await withdrawExports(places);
   const passive = readFileSync('/etc/exports');
   t.strictSame(exported(), ['/home d']);
   for (const round of ['first', 'second']) {
-    t.strictSame(await installExports(roleState), []);
+    t.strictSame(await installExports(savedState), []);
     t.strictSame(exported().sort(), all.toSorted(), `${round} start`);
     await withdrawExports(places);
     t.strictSame(readFileSync('/etc/exports'), passive, `${round} stop`);
@@ -52,35 +52,35 @@ test("a node's own exports files are restored byte for byte after it has been ac
 });
 
 test('exports edited on the active node follow a failover, and those edited on a passive node are reported', async (t) => {
-  const roleState = node(t, { '/etc/exports': '/install old\n', [more]: '' });
-  await installExports(roleState);
+  const savedState = node(t, { '/etc/exports': '/install old\n', [more]: '' });
+  await installExports(savedState);
   writeFileSync('/etc/exports', readFileSync('/etc/exports', 'utf8').replace(/^\/install old/m, '/install new'));
   writeFileSync(more, '/install/added *\n');
-  await saveExports(roleState);
+  await saveExports(savedState);
   await withdrawExports(places);
-  t.strictSame([exported(), existsSync(more), exportsBelongToRole()], [[], false, true]);
+  t.strictSame([exported(), existsSync(more), exportsOnlyShared()], [[], false, true]);
 
   writeFileSync('/etc/exports', '/install passive\n', { flag: 'a' });
-  t.strictSame(await installExports(roleState), ['/install passive']);
+  t.strictSame(await installExports(savedState), ['/install passive']);
   t.strictSame(exported(), ['/install new', '/install/added *']);
 });
 
 test("the host's own export line is restored for a path that is no longer shared", async (t) => {
-  const roleState = node(t, { '/etc/exports': '/install a\n/srv/b\u00fccher b\n' });
-  await saveInitialExports(places, roleState);
+  const savedState = node(t, { '/etc/exports': '/install a\n/srv/b\u00fccher b\n' });
+  await saveInitialExports(places, savedState);
   await withdrawExports(places);
   share(['/install']);
-  await installExports(roleState);
+  await installExports(savedState);
   await withdrawExports(['/install']);
   t.strictSame(exported(), ['/srv/b\u00fccher b']);
 });
 
 test("after a removal, the node that keeps xCAT keeps the management node's exports", async (t) => {
-  const roleState = node(t, { '/etc/exports': '/home d\n/install own\n' });
-  await roleState.write('nfs-exports', { files: { '/etc/exports': ['/install shared\n'] } });
+  const savedState = node(t, { '/etc/exports': '/home d\n/install own\n' });
+  await savedState.write('nfs-exports', { files: { '/etc/exports': ['/install shared\n'] } });
   await withdrawExports(places);
   for (const run of ['first', 'repeated']) {
-    await makeExportsPermanent(places, roleState);
+    await makeExportsPermanent(places, savedState);
     t.equal(readFileSync('/etc/exports', 'utf8'), '/install shared\n/home d\n', run);
   }
 });

@@ -1,14 +1,14 @@
 import { type Test, test } from 'tap';
 import { exportsWithoutFsid } from '../../../../lib/inspection/facts/host';
 import { nfs } from '../../../../lib/services/nfs/service';
-import { rememberAttached } from '../../../../lib/xcat/attached';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached';
 import { machine } from '../../agents/machine';
 
 const attachments = ['/install', '/tftpboot'].map((path) => ({ path, source: `/shared${path}` }));
 
 function activeNode(t: Test, files: Readonly<Record<string, string>>): void {
   machine(t, { files });
-  rememberAttached('xcat-shareddata', { directory: '/shared', attachments });
+  recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments });
 }
 
 test('an export is recognised under the name that exportfs gives it', async (t) => {

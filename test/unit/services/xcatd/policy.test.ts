@@ -1,24 +1,24 @@
 import { test } from 'tap';
-import { policyObstacle } from '../../../../lib/services/xcatd/policy';
+import { policyDenialCause } from '../../../../lib/services/xcatd/policy';
 
 const root = { priority: '2', name: 'root', rule: 'allow' };
 
 test('a policy table that allows root is not reported', async (t) => {
-  t.equal(policyObstacle([{ priority: '10', rule: 'deny' }, root]), undefined);
+  t.equal(policyDenialCause([{ priority: '10', rule: 'deny' }, root]), undefined);
   for (const other of [{ name: 'alice' }, { commands: 'rpower' }, { disable: '1' }])
-    t.equal(policyObstacle([{ priority: '1', rule: 'deny', ...other }, root]), undefined);
+    t.equal(policyDenialCause([{ priority: '1', rule: 'deny', ...other }, root]), undefined);
 });
 
 test('an earlier denial, a misspelt rule and a missing rule are named', async (t) => {
-  t.match(policyObstacle([root, { priority: '1.5', name: '*', rule: 'deny' }]), /^rule 1\.5 /);
-  t.match(policyObstacle([{ ...root, rule: 'alow' }]), /^rule 2 /);
-  t.match(policyObstacle([{ priority: '4', commands: 'lsxcatd', rule: 'allow' }]), /^no rule .* run tabdump/);
-  t.match(policyObstacle([{ ...root, host: 'elsewhere' }]), /^no rule /);
+  t.match(policyDenialCause([root, { priority: '1.5', name: '*', rule: 'deny' }]), /^rule 1\.5 /);
+  t.match(policyDenialCause([{ ...root, rule: 'alow' }]), /^rule 2 /);
+  t.match(policyDenialCause([{ priority: '4', commands: 'lsxcatd', rule: 'allow' }]), /^no rule .* run tabdump/);
+  t.match(policyDenialCause([{ ...root, host: 'elsewhere' }]), /^no rule /);
 });
 
 test('a rule counts only if it matches the host and the arguments of the queries', async (t) => {
   const withDenial = (condition, host?) =>
-    policyObstacle([{ priority: '0.5', rule: 'deny', ...condition }, root], host);
+    policyDenialCause([{ priority: '0.5', rule: 'deny', ...condition }, root], host);
   const others = [
     { name: '*', host: 'login01' },
     { host: 'localhost,login01' },
@@ -31,11 +31,11 @@ test('a rule counts only if it matches the host and the arguments of the queries
   for (const condition of [{ host: 'localhost' }, { host: '*' }, { commands: 'rpower,tabdump', parameters: '^s' }])
     t.match(withDenial(condition), /^rule 0\.5 /, JSON.stringify(condition));
   t.match(withDenial({ host: 'mn1' }, 'mn1'), /^rule 0\.5 /);
-  t.equal(policyObstacle([{ ...root, host: 'localhost' }]), undefined);
+  t.equal(policyDenialCause([{ ...root, host: 'localhost' }]), undefined);
 });
 
 test("the repair corrects root's own rule, and leaves one that also denies others", async (t) => {
-  const commandFor = (...rows) => policyObstacle(rows)?.split('; run: ')[1];
+  const commandFor = (...rows) => policyDenialCause(rows)?.split('; run: ')[1];
   const allowing = (priority: string) => `XCATBYPASS=1 chtab priority=${priority} policy.name=root policy.rule=allow`;
   t.equal(commandFor({ ...root, rule: 'deny' }), allowing('2'));
   t.equal(commandFor({ priority: '1', name: '*', rule: 'deny' }, root), allowing('0.5'));

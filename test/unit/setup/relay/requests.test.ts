@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { resourceFile, resourceText } from '../../../../lib/features/drbd/resource-file';
 import { handleRequest } from '../../../../lib/setup/relay/requests';
-import { rememberAttached } from '../../../../lib/xcat/attached';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached';
 import { machine } from '../../agents/machine';
 import { recordOf, releases } from '../../releases/recorded';
 import { record as sample } from '../samples';
@@ -27,7 +27,7 @@ function activeNode(t: Test, more: Readonly<Record<string, string>> = {}) {
     rm: () => undefined,
   };
   const node = machine(t, { files, programs });
-  rememberAttached('xcat-shareddata', { directory: '/shared', attachments: [] });
+  recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments: [] });
   return node;
 }
 
@@ -66,7 +66,7 @@ test('valid requests are carried out, also with the fields of a later release', 
 });
 
 test("the active node's reply is validated, and the records of every release are accepted", async (t) => {
-  const { viewShape } = await import('../../../../lib/runner/relay/protocol.js');
+  const { validDirectoryInfo } = await import('../../../../lib/runner/relay/protocol.js');
   for (const release of releases) {
     const stored = (name: string) =>
       JSON.parse(JSON.parse(recordOf(release, 'files.json'))[`/shared/.xcatha/${name}.json`]);
@@ -75,9 +75,9 @@ test("the active node's reply is validated, and the records of every release are
       ...{ manifest: stored('manifest'), owner: stored('owner'), records: [stored('nodes/mn1')] },
     };
     const view = { storage, kinds: {}, site: { master: '', xcatdPort: 3001, installPort: 3002 } };
-    t.equal(viewShape(view), undefined, release);
-    t.equal(viewShape({ ...view, hostKeys: { keys: [{}], certificates: [] } }), '.hostKeys.keys[0]');
+    t.equal(validDirectoryInfo(view), undefined, release);
+    t.equal(validDirectoryInfo({ ...view, hostKeys: { keys: [{}], certificates: [] } }), '.hostKeys.keys[0]');
     const manifest = { ...storage.manifest, paths: ['/install/../etc'] };
-    t.equal(viewShape({ ...view, storage: { ...storage, manifest } }), '.storage.manifest.paths[0]');
+    t.equal(validDirectoryInfo({ ...view, storage: { ...storage, manifest } }), '.storage.manifest.paths[0]');
   }
 });

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { Journal } from '../../../../lib/journal/journal';
 import type * as Plan from '../../../../lib/setup/retire/plan';
-import { journalAfter } from '../../../../lib/setup/retire/steps';
+import { journalWithoutRetired } from '../../../../lib/setup/retire/steps';
 import { clusterOf } from '../../check/samples';
 import { recordingLog } from '../../support';
 import { options } from '../samples';
@@ -48,8 +48,8 @@ test('a path, unit or address to retire is refused only if the pair has never ha
 
 test('retired values are removed from the journal in any notation, and the others are kept', async (t) => {
   const context = await retirement(t, { shares: ['/srv/a'], units: ['slurmctld'], extraVips: ['10.1.0.100'] });
-  const after = journalAfter(context as never);
+  const after = journalWithoutRetired(context as never);
   t.strictSame(after.options, { ...options, shares: ['/srv/b'], units: ['munge'], extraVips: ['10.2.0.100,eth2'] });
   t.strictSame(after.past[0].memo, { enabled: ['munge'], running: [] });
-  t.strictSame(journalAfter({ ...context, options } as never).options, options, 'no option is added');
+  t.strictSame(journalWithoutRetired({ ...context, options } as never).options, options, 'no option is added');
 });

@@ -1,14 +1,14 @@
 import { test } from 'tap';
 import { withHostRenamed } from '../../../../lib/host/names/hosts-file';
-import { formerReplacements } from '../../../../lib/xcat/references/addressing';
+import { mainAddressReplacements } from '../../../../lib/xcat/references/addressing';
 import { renamedInterfaceHosts } from '../../../../lib/xcat/references/rows';
 
 const from = { ip: '10.0.0.10', hostname: 'xcatmn' };
 const to = { ip: '10.0.0.20', hostname: 'head' };
 
 test('the former address and name are each replaced only if they change', async (t) => {
-  t.same([...formerReplacements(from, { ...from, ip: to.ip }, 'site').keys()], ['10.0.0.10']);
-  t.same([...formerReplacements(from, { ...to, ip: from.ip }, 'site').keys()], ['xcatmn', 'xcatmn.site']);
+  t.same([...mainAddressReplacements(from, { ...from, ip: to.ip }, 'site').keys()], ['10.0.0.10']);
+  t.same([...mainAddressReplacements(from, { ...to, ip: from.ip }, 'site').keys()], ['xcatmn', 'xcatmn.site']);
 });
 
 test('the line in /etc/hosts keeps its aliases, spacing and comment, and other lines stay', async (t) => {
@@ -21,7 +21,7 @@ test('the line in /etc/hosts keeps its aliases, spacing and comment, and other l
 
 test('interface entries for the former address or name get the new address', async (t) => {
   const site = [{ key: 'dhcpinterfaces', value: 'sn1,10.0.0.10|br0;10.0.0.100|xcatmn;xcatmn|ib0' }];
-  const changes = renamedInterfaceHosts({ site }, formerReplacements(from, to, undefined));
+  const changes = renamedInterfaceHosts({ site }, mainAddressReplacements(from, to, undefined));
   t.same(
     changes.map(({ wanted }) => wanted),
     ['sn1,10.0.0.20|br0;10.0.0.100|xcatmn;10.0.0.20|ib0'],

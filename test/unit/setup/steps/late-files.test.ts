@@ -1,15 +1,20 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { reportLateFiles } from '../../../../lib/daemons/late-files';
-import { visibleTree } from '../../../../lib/host/storage/local-tree';
+import { reportUnmergedFiles } from '../../../../lib/daemons/late-files';
+import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { Journal } from '../../../../lib/journal/journal';
 import { preCopyBack } from '../../../../lib/setup/steps/copy-back';
-import { collectLateFiles, lateFiles, mergeBack, mergedPaths } from '../../../../lib/setup/steps/late-files';
+import {
+  mergedPaths,
+  mergeLocalWrites,
+  mergeLocalWritesStep,
+  mergeToLocal,
+} from '../../../../lib/setup/steps/late-files';
 import { swapIntoPlace } from '../../../../lib/transfer/local-copy';
-import { listLocal, localChangesText, mergeIntoShared } from '../../../../lib/transfer/switch/covered';
-import { ignoreInCopies, recordListing } from '../../../../lib/transfer/switch/listing';
-import { listedSides, uncollectedFiles } from '../../../../lib/xcat/records/listings';
+import { localChangesText, mergeIntoShared, recordLocalListing } from '../../../../lib/transfer/switch/covered';
+import { excludeFromRollback, recordListing } from '../../../../lib/transfer/switch/listing';
+import { pathsWithListing, unmergedFilesText } from '../../../../lib/xcat/records/listings';
 import { filesIn, startWriter, switchedPath, withoutWaiting } from '../../transfer/switch/support';
 import { sampleContext } from '../samples';
 
@@ -23,8 +28,8 @@ async function firstNode(t: Test, more = ':') {
   const job = (script: string) => shell(script, path);
   job(`printf old >file; printf other >other; mkdir images; printf one >images/one; ln -s other link; ${more}
     find . -exec touch -h -d 2020-01-01 {} +; cp -a . "$source"`);
-  await listLocal(attachment);
-  await recordListing(source, visibleTree(source));
+  await recordLocalListing(attachment);
+  await recordListing(source, fileTreeAt(source));
   const context = sampleContext(join(top, 'journal.json'), { directory, attachments: [attachment] });
   const link = () => shell('mv install install.xcatha-local; ln -s "$source" install');
   return {
@@ -39,7 +44,7 @@ async function firstNode(t: Test, more = ':') {
       return mergeIntoShared(attachment, directory, io.warn);
     },
     detach: () => shell('rm install; mv install.xcatha-local install'),
-    collect: (progress = io.progress) => collectLateFiles({ ...io, progress, context }),
+    collect: (progress = io.progress) => mergeLocalWrites({ ...io, progress, context }),
     /** The versions that were kept aside. */
     kept: () => {
       const kept = join(directory, '.xcatha/kept');
@@ -150,7 +155,7 @@ test('writes before the first start are merged, and an overwritten version is ba
     [filesIn(node.source), node.kept()],
     [{ ...copied, new: 'new', file: 'late', other: 'later' }, [{ other: 'trial' }]],
   );
-  t.strictSame(listedSides(), []);
+  t.strictSame(pathsWithListing(), []);
 });
 
 test('a download that is open during the switch is waited for, and copied completely', async (t) => {
@@ -169,7 +174,7 @@ test('a job that keeps using the hidden local directory is reported, and a later
   await node.collect();
   t.match(node.warnings, [`sh (${pid}) uses`]);
   await finish();
-  t.match(await lateFiles.check(node.context), { state: 'todo', plan: [`copy ${node.path}/new`] });
+  t.match(await mergeLocalWritesStep.check(node.context), { state: 'todo', plan: [`copy ${node.path}/new`] });
   await node.collect();
   t.strictSame(filesIn(node.source), { ...copied, new: 'new' });
 });
@@ -177,8 +182,8 @@ test('a job that keeps using the hidden local directory is reported, and a later
 /** One run of the timer on a node that is set up. */
 function runTimer(t: Test, directory: string, activeNode: string | undefined): Promise<void> {
   t.capture(Journal, 'read', () => ({ options: { directory } }));
-  t.capture(require('../../../../lib/cluster/state/situation'), 'clusterSituation', async () => ({ activeNode }));
-  return reportLateFiles(() => {});
+  t.capture(require('../../../../lib/cluster/state/situation'), 'readClusterStatus', async () => ({ activeNode }));
+  return reportUnmergedFiles(() => {});
 }
 
 test('files written while the group waits for the last node are reported, and merged once this node is active', async (t) => {
@@ -187,26 +192,26 @@ test('files written while the group waits for the last node are reported, and me
   node.job('printf new >new');
   await runTimer(t, node.directory, 'mn2');
   await node.collect();
-  t.strictSame([filesIn(node.source), uncollectedFiles(node.path)], [copied, `${node.path}/new`]);
-  t.match(await lateFiles.check(node.context), { state: 'unneeded', warnings: [/new; make \S+ active/] });
+  t.strictSame([filesIn(node.source), unmergedFilesText(node.path)], [copied, `${node.path}/new`]);
+  t.match(await mergeLocalWritesStep.check(node.context), { state: 'unneeded', warnings: [/new; make \S+ active/] });
   node.link();
   await node.collect();
-  t.strictSame([filesIn(node.source), uncollectedFiles(node.path)], [{ ...copied, new: 'new' }, undefined]);
+  t.strictSame([filesIn(node.source), unmergedFilesText(node.path)], [{ ...copied, new: 'new' }, undefined]);
 });
 
 test('the file listings are deleted if nothing was written before the group started', async (t) => {
   const node = await firstNode(t);
   await runTimer(t, node.directory, 'mn2');
-  t.strictSame(listedSides(), []);
+  t.strictSame(pathsWithListing(), []);
 });
 
 test("a rollback copies back the writes to the shared copy, except the set-up's own corrections", async (t) => {
   const node = await firstNode(t);
   node.job('printf early >early');
   await node.attach('printf new >new; printf edited >file; printf vip >other');
-  ignoreInCopies([node.attachment], [join(node.path, 'other')]);
+  excludeFromRollback([node.attachment], [join(node.path, 'other')]);
   node.detach();
-  await mergeBack(node.directory, [node.path], node.io.warn);
+  await mergeToLocal(node.directory, [node.path], node.io.warn);
   t.strictSame([filesIn(node.path), node.warnings], [{ ...copied, early: 'early', new: 'new', file: 'edited' }, []]);
 });
 
@@ -220,7 +225,7 @@ test('copying data back to the local disk merges the later writes of both sides,
 });
 
 test('database files are never merged, even if they are below a --share path', async (t) => {
-  t.capture(require('../../../../lib/database/outside-files'), 'filesOutside', async () => [{ path: '/srv/db/wal' }]);
+  t.capture(require('../../../../lib/database/outside-files'), 'unsharedFiles', async () => [{ path: '/srv/db/wal' }]);
   const shares = ['/srv/db', '/srv/jobs', '/var/log/xcat'];
   const attachments = ['/install', '/etc/xcat', ...shares].map((path) => ({ path, source: `/shared${path}` }));
   const context = sampleContext(join(t.testdir(), 'journal.json'), { attachments, shares });

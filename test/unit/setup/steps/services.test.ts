@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { Journal } from '../../../../lib/journal/journal';
 import type { RemovalContext } from '../../../../lib/runner/step';
 import { removalPlan } from '../../../../lib/setup/plan';
-import { restoreUnits, unitsBefore } from '../../../../lib/setup/steps/services';
+import { originalUnitStates, restoreUnits } from '../../../../lib/setup/steps/services';
 import { machine } from '../../agents/machine';
 
 /** The set-up's memo for a node that ran xCAT standalone, with named stopped. */
@@ -15,8 +15,8 @@ function removalContext(takesData: boolean): RemovalContext {
 }
 
 test("a removal stops none of the management node's services on the node that takes the data", async (t) => {
-  t.same(unitsBefore(removalContext(true)), { ...memo, idle: [] });
-  t.same(unitsBefore(removalContext(false)), memo, 'the other node returns to its earlier state');
+  t.same(originalUnitStates(removalContext(true)), { ...memo, idle: [] });
+  t.same(originalUnitStates(removalContext(false)), memo, 'the other node returns to its earlier state');
 });
 
 /** What a set-up of version 0.1.0 left on the first node, which moved its tables and has not got the data back. */
@@ -52,7 +52,7 @@ const written = {
 test('a removal understands the journal of a set-up by an earlier version', async (t) => {
   const journal = Journal.read(join(t.testdir({ 'journal.json': JSON.stringify(written) }), 'journal.json'));
   const context = { journal, takesData: false, set: 'set-1', database: 'mariadb' } as unknown as RemovalContext;
-  t.same(unitsBefore(context), { enabled: ['named'], running: ['named'], idle: ['ntpd'] });
+  t.same(originalUnitStates(context), { enabled: ['named'], running: ['named'], idle: ['ntpd'] });
   const ownXcat = removalPlan.find(({ id }) => id === 'own-xcat');
   t.same(await ownXcat?.check(context), {
     state: 'todo',

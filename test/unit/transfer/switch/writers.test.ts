@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { otherWriters, requireNoWriters, writerProblems } from '../../../../lib/transfer/switch/writers';
+import { listWriters, requireNoWriters, writerProblems } from '../../../../lib/transfer/switch/writers';
 import { startWriter, switchedPath, withoutWaiting } from './support';
 
 for (const [title, script, place] of [
@@ -11,7 +11,7 @@ for (const [title, script, place] of [
     withoutWaiting(t);
     const { pid, finish } = await startWriter(t, top, script);
     const named = `sh (${pid}) uses ${path}${place}`;
-    const find = () => otherWriters([path]);
+    const find = () => listWriters([path]);
     t.match(await writerProblems([path], { units: [], database: 'sqlite' }), [named]);
     await t.rejects(requireNoWriters(find, 0, io), { message: named });
     const progress = t.captureFn(finish);
@@ -23,12 +23,12 @@ for (const [title, script, place] of [
 test('a reader does not hinder a switch', async (t) => {
   const { top, path } = switchedPath(t);
   await startWriter(t, top, ': >install/iso; exec 3<install/iso');
-  t.strictSame(otherWriters([path]), []);
+  t.strictSame(listWriters([path]), []);
 });
 
 test("the command's own shell and pipeline do not hinder a switch, but that shell's background job does", async (t) => {
   const { path, shell } = switchedPath(t);
   const module = require.resolve('../../../../lib/transfer/switch/writers');
-  const script = `require("${module}").otherWriters([process.cwd()]).map((one) => one.program).join()`;
+  const script = `require("${module}").listWriters([process.cwd()]).map((one) => one.program).join()`;
   t.equal(shell(`sleep 600 & '${process.execPath}' -p '${script}' | cat | cat; kill $!`, path), 'sleep\n');
 });

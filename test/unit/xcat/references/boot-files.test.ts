@@ -13,10 +13,10 @@ import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import {
   bootFilePaths,
+  collectUndoData,
   findBootFiles,
   replaceServersInFiles,
   restoreInFiles,
-  wordsToReplace,
 } from '../../../../lib/xcat/references/boot-files';
 import { addressing, secondVip, vip } from './samples';
 
@@ -91,7 +91,7 @@ test('an interrupted replacement is resumed', async (t) => {
 test('an undo restores the servers, and never the former state of a node', async (t) => {
   const { path, find, text } = site(t);
   const files = await find();
-  const words = wordsToReplace(files, exchange);
+  const words = collectUndoData(files, exchange);
   await replaceServersInFiles(files, exchange, work);
   writeFileSync(path('tftp/petitboot/cn2'), '#boot\n');
   for (const _attempt of [1, 2]) await restoreInFiles(words, work);

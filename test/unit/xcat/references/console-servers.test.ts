@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { addressingHere } from '../../../../lib/inspection/facts/host-addresses';
+import { readAddressing } from '../../../../lib/inspection/facts/host-addresses';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { singleHostAddressing } from '../../../../lib/xcat/references/addressing';
 import { corrections } from '../../../../lib/xcat/references/corrections';
@@ -55,6 +55,6 @@ for (const [cause, files, expected] of [
     machine(t, { files: { '/etc/hosts': '', ...files } });
     const virtual = [{ ip: '10.0.0.100', hostname: 'xcatmn' }] as const;
     const hosts = { virtual, nodes: ['mn1', 'mn2'], records: [], clusterAddresses: [] };
-    t.strictSame(corrected({ cn1: 'xcatmn' }, {}, await addressingHere(hosts, {}, Deadline.in(60_000))), expected);
+    t.strictSame(corrected({ cn1: 'xcatmn' }, {}, await readAddressing(hosts, {}, Deadline.in(60_000))), expected);
   });
 }

@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { pairAddressing, singleHostAddressing } from '../../../../lib/xcat/references/addressing';
 import { changeLines } from '../../../../lib/xcat/references/change';
-import { corrections, uncorrectable } from '../../../../lib/xcat/references/corrections';
+import { corrections, manualFixLines } from '../../../../lib/xcat/references/corrections';
 import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
 import { addressing, pair, secondVip, vip } from './samples';
 
@@ -121,7 +121,7 @@ test('in a network without a virtual address nothing is changed, and it is repor
   const noderes = [all, { node: 'ib1', netboot: 'pxe' }, { node: 'ib2', netboot: 'pxe', xcatmaster: 'mn1-ib' }];
   const tables = { ...nodes('ib1 ib 10.90.0.11', 'ib2 ib 10.90.0.12', 'bmc1 ib 10.90.0.13'), noderes };
   t.same(corrected(tables), []);
-  t.same(uncorrectable({ site, networks, ...tables }, addressing), [
+  t.same(manualFixLines({ site, networks, ...tables }, addressing), [
     "ib1 boots from a host's own address",
     'noderes ib2: xcatmaster is mn1-ib',
   ]);
@@ -132,7 +132,7 @@ test('all nodes that cannot be corrected are listed as a node range', async (t) 
   const noderes = [all, { node: 'ib', netboot: 'pxe' }];
   const iscsi = numbers.map((number) => ({ node: `ib${number}`, server: 'mn1-ib' }));
   const tables = { ...nodes(...numbers.map((number) => `ib${number} ib 10.90.0.${number + 10}`)), noderes, iscsi };
-  t.same(uncorrectable({ site, networks, ...tables }, addressing), [
+  t.same(manualFixLines({ site, networks, ...tables }, addressing), [
     "ib[1-130] boot from a host's own address",
     'iscsi ib[1-130]: server is mn1-ib',
   ]);

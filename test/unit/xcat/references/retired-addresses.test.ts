@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { pairAddressing } from '../../../../lib/xcat/references/addressing';
 import { corrections } from '../../../../lib/xcat/references/corrections';
-import { retirementChanges, successionOf } from '../../../../lib/xcat/references/retired-addresses';
+import { replacementsForRetired, retirementChanges } from '../../../../lib/xcat/references/retired-addresses';
 import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
 import { pair, secondVip, vip } from './samples';
 
@@ -15,14 +15,14 @@ const nodelist = [{ node: 'far2', groups: 'all,far' }];
 function changed(given: TableRows, after = rest): string[] {
   const tables = { site, networks: [home, far], nodelist, ...given };
   const addressing = pairAddressing(after, ['mn1', 'mn2'], []);
-  const changes = retirementChanges(tables, addressing, successionOf([pair.virtual[1]], after));
+  const changes = retirementChanges(tables, addressing, replacementsForRetired([pair.virtual[1]], after));
   return [...changes, ...corrections(withChanges(tables, changes), addressing)].map(
     ({ object, attribute, wanted }) => `${object} ${attribute}=${wanted}`,
   );
 }
 
 test("a retired address is replaced by a virtual address in its network, else the host's own, else the main one", async (t) => {
-  const successors = (address, after = rest) => Object.fromEntries(successionOf([address], after).exchange);
+  const successors = (address, after = rest) => Object.fromEntries(replacementsForRetired([address], after).exchange);
   t.same(successors({ ip: '10.88.0.101' }), { '10.88.0.101': vip });
   t.same(successors({ ip: secondVip, hostname: 'b' }), {
     [secondVip]: '10.89.0.1',

@@ -2,7 +2,7 @@ import { test } from 'tap';
 import { nodeCommands } from '../../../../lib/readdressing/tables';
 import { corrections } from '../../../../lib/xcat/references/corrections';
 import { type TableRows, withChanges } from '../../../../lib/xcat/references/rows';
-import { bypassingNetworks, serviceNodeRange } from '../../../../lib/xcat/references/service-nodes';
+import { networksBypassingServiceNodes, serviceNodeRange } from '../../../../lib/xcat/references/service-nodes';
 import { addressing, secondVip, vip } from './samples';
 
 const keyword = '<xcatmaster>';
@@ -55,7 +55,7 @@ test('tftpserver becomes the virtual address in networks that no service node se
 });
 
 test('a virtual address as tftpserver is reported only if it takes nodes away from their service node', async (t) => {
-  const reported = (tables: TableRows) => bypassingNetworks(tables, addressing).map(({ net }) => net);
+  const reported = (tables: TableRows) => networksBypassingServiceNodes(tables, addressing).map(({ net }) => net);
   for (const servicenode of ['sn1', 'sn0,sn1', '10.88.0.3', '|cn(\\d+)|sn($1)|'])
     t.strictSame(reported(site(secondVip, { noderes: [{ node: 'rack', servicenode }] })), ['10.89.0.0'], servicenode);
   t.strictSame(reported(site(keyword)), []);
