@@ -2,7 +2,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
 import { writeFully } from './lib/host/files/output';
 import { setSelfCommand } from './lib/host/programs/self';
-import { measuredLoad } from './lib/host/standstill';
+import { measuredLoad } from './lib/host/stall';
 import type { Agent } from './lib/ocf/agent';
 import { Deadline } from './lib/ocf/deadline';
 import { actionBudgetMs, readEnvironment, runAction } from './lib/ocf/dispatch';
@@ -10,7 +10,7 @@ import { attempt, messageOf, shortened } from './lib/ocf/failure';
 import type { ParameterTable } from './lib/ocf/parameters';
 import { ReturnCode } from './lib/ocf/return-codes';
 import { maskKeys } from './lib/ocf/secrets';
-import { publishDegraded, unpublishDegraded } from './lib/pacemaker/deferred-degraded';
+import { publishDegraded, unpublishDegraded } from './lib/pacemaker/degraded-attribute';
 import { release } from './lib/release';
 
 /**
@@ -43,7 +43,9 @@ async function main(): Promise<number> {
       return (await import('./lib/cli/failover.js')).runFailover(args);
     default:
       if (args[0] === 'internal')
-        return (await import('./lib/daemons/roles.js')).runInternalCommand(args.slice(1), (text) => write(1, text));
+        return (await import('./lib/daemons/internal-commands.js')).runInternalCommand(args.slice(1), (text) =>
+          write(1, text),
+        );
       if (args[0] === '--version') {
         write(1, `xcatha ${release}\n`);
         return 0;

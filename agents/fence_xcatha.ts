@@ -94,7 +94,7 @@ async function readCluster(): Promise<[cib: Cib, self: string]> {
  * it in the level.
  */
 async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
-  const { whyRefuseFencing } = await import('../lib/pacemaker/fencing/consent.js');
+  const { whyRefuseFencing } = await import('../lib/pacemaker/fencing/arbiter-refusal.js');
   const [cib, self] = await readCluster();
   return whyRefuseFencing(cib, {
     target,

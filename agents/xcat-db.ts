@@ -1,12 +1,12 @@
 import type { Database, DatabaseContext } from '../lib/database/database';
 import { unitProblem } from '../lib/host/programs/unit-files';
 import { PerResourceState } from '../lib/host/run-state';
-import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
+import { stallTimeout, withStallTimeout } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { Failure } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
 import { ReturnCode } from '../lib/ocf/return-codes';
-import { requireSharedData } from '../lib/xcat/attached';
+import { requireSharedData } from '../lib/xcat/attached-data';
 import { cfglocFile, parseCfgloc, readCfgloc, requireUsable } from '../lib/xcat/cfgloc';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 

@@ -1,4 +1,4 @@
-import { hasStalled, stallTimeout, withStallTimeout } from '../lib/host/standstill';
+import { hasStalled, stallTimeout, withStallTimeout } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { type Problem, succeeds } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';
@@ -6,7 +6,6 @@ import { ReturnCode } from '../lib/ocf/return-codes';
 import { catalogue, serviceNames } from '../lib/services/catalogue';
 import { monitorServices } from '../lib/services/monitor/monitor';
 import { monitoredState } from '../lib/services/monitor/processes';
-import { readStartedServices } from '../lib/services/running';
 import {
   exceptParameterProblem,
   isNetworkService,
@@ -14,7 +13,8 @@ import {
   servicesForAction,
   servicesProblem,
 } from '../lib/services/selection';
-import { requireSharedData } from '../lib/xcat/attached';
+import { readStartedServices } from '../lib/services/started-services';
+import { requireSharedData } from '../lib/xcat/attached-data';
 import { type DatabaseEngine, databaseEngines } from '../lib/xcat/layout';
 
 /** The services that need neither xcatd nor its database. */

@@ -1,5 +1,5 @@
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../lib/host/files/paths';
-import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
+import { stallTimeout, withStallTimeout } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import type { Deadline } from '../lib/ocf/deadline';
 import { durationMs } from '../lib/ocf/duration';
@@ -23,7 +23,7 @@ import {
   dataSetOfResource,
   hasPendingStorageRequest,
   isStorageResponsive,
-} from '../lib/xcat/attached';
+} from '../lib/xcat/attached-data';
 import { configuredAttachments, databaseEngines, standardPaths } from '../lib/xcat/layout';
 
 const parameters = {
@@ -123,8 +123,8 @@ function ownerTimeoutProblem(text: string): string | undefined {
 async function start(values: Values, context: ActionContext): Promise<void> {
   const steps = await import('../lib/shared-data/start.js');
   const { takeOwnership } = await import('../lib/shared-data/claim.js');
-  const { checkPathCanBeShared } = await import('../lib/host/storage/attaching.js');
-  const { logAssumedPlatform } = await import('../lib/services/assumptions.js');
+  const { checkPathCanBeShared } = await import('../lib/host/storage/attach-detach.js');
+  const { logAssumedPlatform } = await import('../lib/services/assumed-platform.js');
   const { databaseFor, serverKinds } = await import('../lib/database/engines.js');
   const { withdrawFlushReport } = await import('../lib/shared-data/flush-report.js');
   const { stopXcatdOnLocalData } = await import('../lib/services/actions/stop-service.js');

@@ -2,7 +2,7 @@ import { hostNameProblem } from '../lib/host/names/hostname';
 import { shortNameOfAddress } from '../lib/host/names/name-service';
 import { interfaceProblem } from '../lib/host/network/interfaces';
 import { canonicalIp, familyOf, ipProblem, netmaskProblem, prefixLength } from '../lib/host/network/ip-address';
-import { stallTimeout, withStallTimeout } from '../lib/host/standstill';
+import { stallTimeout, withStallTimeout } from '../lib/host/stall';
 import type { ActionContext, Agent, AgentDefinition, Outcome } from '../lib/ocf/agent';
 import { attempt, Failure } from '../lib/ocf/failure';
 import type { ParameterTable, ParameterValues, StopParameters } from '../lib/ocf/parameters';

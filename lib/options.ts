@@ -7,7 +7,7 @@ import { hostNameProblem } from './host/names/hostname';
 import { interfaceProblem } from './host/network/interfaces';
 import { familyOf, ipProblem, netmaskProblem } from './host/network/ip-address';
 import { virtualAddressSyntax } from './host/network/virtual-address';
-import type { AttachMode } from './host/storage/attachment';
+import type { AttachMode } from './host/storage/shared-path';
 import { durationMs } from './ocf/duration';
 import { wordsOf } from './ocf/parameters';
 import { engineOf } from './xcat/cfgloc';

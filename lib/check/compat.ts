@@ -1,5 +1,5 @@
 import { groupId } from '../cluster/configuration/model';
-import type { ClusterStatus } from '../cluster/state/situation';
+import type { ClusterStatus } from '../cluster/state/status';
 import { type Finding, mergeFindings, ok, problem } from '../findings/finding';
 import { addressesOfName } from '../host/names/name-service';
 import { sameIp } from '../host/network/ip-address';
@@ -11,7 +11,7 @@ import {
   registeredCluster,
   settingsOrSkip,
   storageOrSkip,
-} from '../inspection/questions';
+} from '../inspection/queries';
 import { groupObstacles, nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { fencingState, findResource, isFalse, isTrue, metaOf } from '../pacemaker/cib';
 import { readFencing } from '../pacemaker/fencing/topology';

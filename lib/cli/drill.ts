@@ -3,9 +3,9 @@ import type { DrillPlan } from '../failover/drill/plan';
 import { findingText, type Message, observed } from '../findings/finding';
 import { remedyLines } from '../findings/render';
 import type { Options } from '../options';
-import { pathsDetachedBy } from './callers';
+import { pathsDetachedBy } from './caller-directories';
+import type { ChangeRunner } from './change-runner';
 import { exit } from './command';
-import type { ChangeRunner } from './driver';
 import { jsonText } from './json';
 
 /** Runs the planned `xcatha-failover --drill`, and sets the exit code. @throws Failure as Drill.run. */

@@ -14,11 +14,11 @@ import { optionKey } from '../setup/read-options';
 import { dataLossLines, prepareRemoval } from '../setup/removal';
 import { performRetirement, prepareRetirement } from '../setup/retire/plan';
 import { closeFinishedRun, requireUndoable, rollBack, unfinishedSteps } from '../setup/setup';
-import { usedDataSet } from '../xcat/attached';
-import { type AffectedDir, affectedDirs, pathsDetachedBy } from './callers';
+import { usedDataSet } from '../xcat/attached-data';
+import { type AffectedDir, affectedDirs, pathsDetachedBy } from './caller-directories';
+import { ChangeRunner, type PlannedChange } from './change-runner';
 import { addSubcommand } from './command';
 import { configuredValues } from './config-file';
-import { ChangeRunner, type PlannedChange } from './driver';
 import { removalAsJson, removalPlanAsJson } from './json';
 import { confirmationPrompt, describePlan, type PlanLine, planLines } from './plan';
 

@@ -1,11 +1,11 @@
 import type { Command } from 'commander';
 import { elapsedSeconds, type LastMove } from '../check/status/last-move';
 import { buildStatusReport, type GroupState, type StatusReport, statusCode, statusFacts } from '../check/status/report';
-import { isInTransition } from '../cluster/state/situation';
+import { isInTransition } from '../cluster/state/status';
 import { adviceText, ageText, type Finding, findingText, listText, partsOf, severities } from '../findings/finding';
 import { render } from '../findings/render';
+import { reasonFinding } from '../inspection/rules/group-state';
 import { replicationText } from '../inspection/rules/replication';
-import { reasonFinding } from '../inspection/rules/running';
 import { shortened } from '../ocf/failure';
 import { maskKeys } from '../ocf/secrets';
 import { eventTimeText, isConfirmation } from '../pacemaker/fencing/history';

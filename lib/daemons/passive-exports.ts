@@ -10,7 +10,7 @@ import { enabledExports, withdrawExports } from '../services/nfs/exports';
 import { withNfsSaveLock } from '../services/nfs/saved-clients';
 import { stopServer } from '../services/nfs/server';
 import { editedExports, exportsOnlyShared, nfs, reexport } from '../services/nfs/service';
-import { usedDataSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached-data';
 import { activeOnlyServices } from './passive-node';
 
 const limitMs = 60_000;

@@ -1,16 +1,16 @@
 import { registeredParameters } from '../cluster/state/group';
 import { lockHolder } from '../host/lock';
 import { isEnabledAtBoot } from '../host/programs/units';
-import { attachmentState } from '../host/storage/attachment';
+import { attachmentState } from '../host/storage/shared-path';
 import { configuredSettings } from '../inspection/facts/settings';
 import { lockFile } from '../journal/journal';
 import { Deadline } from '../ocf/deadline';
 import { savedCib } from '../pacemaker/access';
 import { pacemakerRuns } from '../pacemaker/installation';
 import type { ServiceName } from '../services/catalogue';
-import { requestedByParameters, serviceResources } from '../services/required/role-services';
-import { usedDataSet } from '../xcat/attached';
-import { isSetUp } from '../xcat/records/local-set';
+import { requestedByParameters, serviceResources } from '../services/required/managed-services';
+import { usedDataSet } from '../xcat/attached-data';
+import { isSetUp } from '../xcat/records/local-data-set';
 
 /** The services that the cluster runs elsewhere, if this is a passive node. Works before Pacemaker has started. Throws system errors. */
 export async function activeOnlyServices(): Promise<ServiceName[]> {

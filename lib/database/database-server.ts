@@ -8,7 +8,7 @@ import { commandLine, isSuspended, killProcess, processesWithCwdIn } from '../ho
 import { unitProcesses } from '../host/programs/unit-processes';
 import { disableAtBoot, killUnit, startUnit, stopUnit } from '../host/programs/units';
 import { PerResourceState } from '../host/run-state';
-import { clearStall, hasStalled, measuredLoad, recordStall, stallTimeoutMs } from '../host/standstill';
+import { clearStall, hasStalled, measuredLoad, recordStall, stallTimeoutMs } from '../host/stall';
 import { sharedStorage } from '../host/storage/storage';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { attempt, Failure, messageOf, type Problem } from '../ocf/failure';
@@ -18,10 +18,10 @@ import {
   pathAliases,
   requireOnSharedData,
   startedBeforeAttach,
-} from '../xcat/attached';
+} from '../xcat/attached-data';
 import { type DatabaseConnection, parseConnection, readCfgloc } from '../xcat/cfgloc';
 import { serverPathsOf } from '../xcat/database-servers';
-import { isSetUp } from '../xcat/records/local-set';
+import { isSetUp } from '../xcat/records/local-data-set';
 import type { Database, DatabaseContext } from './database';
 import { diagnoseDatabase, isStillUndecided } from './diagnosis';
 import {

@@ -1,4 +1,4 @@
-import type { StallDuration } from '../host/standstill';
+import type { StallDuration } from '../host/stall';
 import { type Diagnosis, firstMatch, type Row } from '../ocf/decision-table';
 import type { ReasonId } from '../ocf/exit-reasons';
 import type { Problem } from '../ocf/failure';

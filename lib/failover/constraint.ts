@@ -1,6 +1,6 @@
 import { cleanupRemedy, groupId } from '../cluster/configuration/model';
 import { isSameMove, type MoveConstraint, moveConstraints, otherMoveFinding } from '../cluster/state/group';
-import { isStarted, type ResourceStatus } from '../cluster/state/situation';
+import { isStarted, type ResourceStatus } from '../cluster/state/status';
 import { failureOf, problem } from '../findings/finding';
 import { remedy, showFailures } from '../findings/remedy';
 import { dropState, loadState, storeState } from '../host/run-state';

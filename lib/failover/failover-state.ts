@@ -3,8 +3,8 @@ import { disabledResourceIds, type MoveConstraint, registeredParameters } from '
 import { failureOf, headed, mergeFindings } from '../findings/finding';
 import { runQueries, valueIfKnown } from '../inspection/fact';
 import { type Cluster, requiredCluster } from '../inspection/facts/cluster';
-import type { Simulation } from '../inspection/facts/forecast';
-import { factQueries } from '../inspection/questions';
+import type { Simulation } from '../inspection/facts/simulation';
+import { factQueries } from '../inspection/queries';
 import {
   failoverTargets,
   groupObstacles,
@@ -12,7 +12,7 @@ import {
   startObstacle,
   takeoverObstacles,
 } from '../inspection/rules/takeover-obstacles';
-import { type DataFacts, startObstacles } from '../inspection/rules/unfinished-data';
+import { type DataFacts, startObstacles } from '../inspection/rules/unfinished-setup';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';

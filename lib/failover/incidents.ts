@@ -1,4 +1,4 @@
-import { type ClusterStatus, type FailedAction, failedActionText } from '../cluster/state/situation';
+import { type ClusterStatus, type FailedAction, failedActionText } from '../cluster/state/status';
 import { Failure } from '../ocf/failure';
 import { isUndated } from '../pacemaker/fencing/history';
 import { epochSecondsOf } from '../pacemaker/time';

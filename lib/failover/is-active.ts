@@ -1,7 +1,7 @@
-import { detachedPaths } from '../host/storage/attachment';
-import { usedDataSet } from '../xcat/attached';
+import { detachedPaths } from '../host/storage/shared-path';
+import { usedDataSet } from '../xcat/attached-data';
 import { configurationDirectory } from '../xcat/layout';
-import { isSetUp } from '../xcat/records/local-set';
+import { isSetUp } from '../xcat/records/local-data-set';
 
 /**
  * Implements `xcatha-failover --is-active`. Returns 0 if the shared data is attached and 1 on a passive node. If it cannot tell, it prints

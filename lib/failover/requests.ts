@@ -1,6 +1,6 @@
 import { failureOf, problem } from '../findings/finding';
 import { remedy } from '../findings/remedy';
-import { line, listOf } from '../host/files/shape';
+import { line, listOf } from '../host/files/validator';
 import { processesToBeKilled } from '../host/storage/disk-holders';
 import { killedProcessesText } from '../inspection/rules/data';
 import { Deadline, pollUntil } from '../ocf/deadline';
@@ -8,7 +8,7 @@ import { Failure } from '../ocf/failure';
 import { readRecords } from '../pacemaker/attribute-records';
 import { nodeAttributes } from '../pacemaker/node-attributes';
 import { publishedRequests, requestsText, runningRequests, type XcatdRequests } from '../services/xcatd/requests';
-import { usedDataSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached-data';
 import type { FailoverPlan } from './plan';
 
 /** The active node publishes its requests every second. */

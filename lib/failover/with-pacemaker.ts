@@ -1,11 +1,11 @@
 import { groupId } from '../cluster/configuration/model';
 import { resourceDefinitions } from '../cluster/configuration/resources';
 import { isSameMove, moveConstraints } from '../cluster/state/group';
-import { type ClusterStatus, failedActionText, isInTransition, readClusterStatus } from '../cluster/state/situation';
+import { type ClusterStatus, failedActionText, isInTransition, readClusterStatus } from '../cluster/state/status';
 import { unitFindings } from '../features/units/checks';
 import { unitStates, unitTimeouts } from '../features/units/resources';
 import { findingText, headed } from '../findings/finding';
-import { simulateMove } from '../inspection/facts/forecast';
+import { simulateMove } from '../inspection/facts/simulation';
 import { nodeFinding } from '../inspection/rules/takeover-obstacles';
 import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';

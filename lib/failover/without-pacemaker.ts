@@ -1,7 +1,7 @@
 import { type AgentEnvironment, agentCommand, runAgent } from '../cluster/change/agent-run';
-import type { CustomUnit } from '../cluster/configuration/followers';
+import type { CustomUnit } from '../cluster/configuration/colocated';
 import { parametersFor, type ResourceDefinition, resourceDefinitions } from '../cluster/configuration/resources';
-import { registeredUnits } from '../cluster/state/followers';
+import { registeredUnits } from '../cluster/state/colocated';
 import { registeredParameters } from '../cluster/state/group';
 import { extraVipDefinition, extraVipParameters, registeredExtraVipParameters } from '../features/extra-vips/resources';
 import { startSiteUnits, stopSiteUnits, unitsToChange } from '../features/units/failover';

@@ -2,7 +2,7 @@ import { removeFile, replaceFile } from '../host/files/atomic-file';
 import { readLocalFile } from '../host/files/local-file';
 import type { ServiceName } from '../services/catalogue';
 import { forgetListings } from '../xcat/records/listings';
-import { writeLocalSetId } from '../xcat/records/local-set';
+import { writeLocalSetId } from '../xcat/records/local-data-set';
 
 /** The progress of a removal, so that it can resume after being killed. */
 const progressFile = '/var/lib/xcatha/home.json';

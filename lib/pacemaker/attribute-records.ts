@@ -1,6 +1,6 @@
 import { deflateSync, inflateSync } from 'node:zlib';
 import { jsonValue } from '../host/files/json';
-import { passesValidation, type Validator } from '../host/files/shape';
+import { passesValidation, type Validator } from '../host/files/validator';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { type Attribute, readAttribute, setAttribute } from './node-attributes';

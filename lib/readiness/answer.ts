@@ -1,14 +1,14 @@
 import { uptimeSeconds } from '../host/clock';
 import { sendProbes } from '../host/network/firewall-probe';
 import { valueIfKnown } from '../inspection/fact';
-import { factQueries } from '../inspection/questions';
+import { factQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { succeeds } from '../ocf/failure';
 import { nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
 import { saveState } from './cache';
 import { readReadiness } from './exchange';
 import { publishAnswer, type TestRequest, withdrawReadiness } from './messages';
-import { probedPorts, publishRequirements } from './needs';
+import { probedPorts, publishRequirements } from './requirements';
 import { isExemptFromReporting } from './verdict';
 
 /** For each passive node, the last request that the active node answered, and when (in seconds since boot). */

@@ -1,6 +1,6 @@
 import { type Finding, headed, mergeFindings, ok, partsOf } from '../findings/finding';
 import { NotApplicable, once, type Results, valueIfKnown } from '../inspection/fact';
-import { type Check, check, type FactQueries } from '../inspection/questions';
+import { type Check, check, type FactQueries } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { comparisons } from './comparison/comparisons';
 import { readReadiness } from './exchange';

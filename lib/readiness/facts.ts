@@ -14,7 +14,7 @@ import { unitDefinition } from '../host/programs/unit-definition';
 import { type Fact, fact, NotApplicable, once, type Results } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
 import type { Settings } from '../inspection/facts/settings';
-import type { Facts } from '../inspection/questions';
+import type { Facts } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { attempt } from '../ocf/failure';
 import { filesystemResources, valuesOf } from '../pacemaker/cib';
@@ -25,7 +25,7 @@ import { cached } from './cache';
 import type { FirewallFacts } from './firewall';
 import { gatewayFindings } from './gateway';
 import type { ServicePort } from './messages';
-import { comparedVersions, portsOf, type Requirements, webServerProgram } from './needs';
+import { comparedVersions, portsOf, type Requirements, webServerProgram } from './requirements';
 import { webFindings } from './web-server';
 
 /** The result of the exchange with the active node. */

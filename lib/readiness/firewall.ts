@@ -5,16 +5,16 @@ import { portText } from '../host/network/sockets';
 import { hostIpInSubnet } from '../host/network/virtual-address';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../inspection/fact';
-import { localSite } from '../inspection/facts/own-xcat';
-import { type Check, check, type FactQueries, settingsOrSkip } from '../inspection/questions';
+import { localSite } from '../inspection/facts/local-xcat';
+import { type Check, check, type FactQueries, settingsOrSkip } from '../inspection/queries';
 import type { Deadline } from '../ocf/deadline';
 import { catalogue } from '../services/catalogue';
 import { isConsoleServer } from '../services/consoles';
-import { startedState } from '../services/running';
 import { chooseServices, requestedServices } from '../services/selection';
+import { startedState } from '../services/started-services';
 import { unknownSite } from '../xcat/client';
 import type { ServicePort } from './messages';
-import { portsOf, publicPorts, readRequirements, servicePorts } from './needs';
+import { portsOf, publicPorts, readRequirements, servicePorts } from './requirements';
 
 // What firewalld lets in on this node. The readiness test sees every firewall, but only that of a passive node in a running pair.
 

@@ -1,7 +1,7 @@
 import { type Finding, problem, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { readLocalFile } from '../host/files/local-file';
-import { address, fields, flag, listOf, number } from '../host/files/shape';
+import { address, fields, flag, listOf, number } from '../host/files/validator';
 import type { NicAddress } from '../host/network/addresses';
 import { isIPv4, type Network, networkAddress, sameNetwork } from '../host/network/ip-address';
 import { masquerades, sourceNatRules } from '../host/network/source-nat';

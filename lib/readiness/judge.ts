@@ -1,7 +1,7 @@
 import { ageText, type Finding, unknown } from '../findings/finding';
 import { remedy } from '../findings/remedy';
 import { NotApplicable, valueIfKnown } from '../inspection/fact';
-import type { Check } from '../inspection/questions';
+import type { Check } from '../inspection/queries';
 import { promotionObstacles } from '../inspection/rules/fence-peer';
 import { messageOf } from '../ocf/failure';
 import { takeoverChecks } from './comparison/checks';

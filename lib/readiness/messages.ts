@@ -13,7 +13,7 @@ import {
   type TypeOf,
   type Validator,
   word,
-} from '../host/files/shape';
+} from '../host/files/validator';
 import { stopRecordingProbes } from '../host/network/firewall-probe';
 import { isIPv4 } from '../host/network/ip-address';
 import type { Port } from '../host/network/sockets';

@@ -3,14 +3,14 @@ import { remedy } from '../findings/remedy';
 import { isSamePort, portText } from '../host/network/sockets';
 import { valueIfKnown, valueOrSkip } from '../inspection/fact';
 import { accountDifferences, interfaceDifferences } from '../inspection/facts/node-differences';
-import { clusterOrSkip, settingsOrSkip } from '../inspection/questions';
-import { clockToleranceSeconds, versionProblems } from '../inspection/rules/agreement';
+import { clusterOrSkip, settingsOrSkip } from '../inspection/queries';
+import { clockToleranceSeconds, versionProblems } from '../inspection/rules/node-mismatches';
 import { interfaceFinding } from '../inspection/rules/vip';
 import { isConsoleServer } from '../services/consoles';
 import type { ReadinessFacts } from './facts';
 import { portsText } from './firewall';
 import { staleSeconds } from './messages';
-import type { NeededService } from './needs';
+import type { NeededService } from './requirements';
 import { timerAdvice } from './verdict';
 
 /**

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { readClusterStatus } from '../cluster/state/situation';
+import { readClusterStatus } from '../cluster/state/status';
 import { type Finding, findingText, listText } from '../findings/finding';
 import { uptimeSeconds } from '../host/clock';
 import { blockedPorts, startRecordingProbes, stopRecordingProbes } from '../host/network/firewall-probe';
@@ -11,13 +11,13 @@ import { fact, valueIfKnown } from '../inspection/fact';
 import { type Deadline, pollUntil, waitUntil } from '../ocf/deadline';
 import { messageOf, succeeds } from '../ocf/failure';
 import { attributeOf, deleteAttribute, nodeAttributes, setAttribute } from '../pacemaker/node-attributes';
-import { usedDataSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached-data';
 import { pendingComparison } from './comparison/checks';
 import { publishedComparison } from './comparison/facts';
 import { type ExchangeResult, readinessFactQueries } from './facts';
 import { type CheckFinder, pendingComparisonResult, type Questions, reasonsNotReady, type TestFacts } from './judge';
 import { isIncomplete, publishRequest, publishVerdict, readAnswer, type Verdict } from './messages';
-import { probedPorts, readRequirements, unknownRequirements } from './needs';
+import { probedPorts, readRequirements, unknownRequirements } from './requirements';
 import { portsClosedOnBoth } from './web-server';
 
 /** How long to wait for an answer: one period of the active node's timer, plus time for its work. */

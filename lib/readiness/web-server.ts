@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { type Finding, listText, problem, sampleText } from '../findings/finding';
 import { listDir } from '../host/files/local-file';
 import { isBelow, linkTarget } from '../host/files/paths';
-import { anyText, fields, line, listOf, matching, number, optional, type TypeOf } from '../host/files/shape';
+import { anyText, fields, line, listOf, matching, number, optional, type TypeOf } from '../host/files/validator';
 import { readHosts } from '../host/names/hosts-file';
 import { addressesOfName } from '../host/names/name-service';
 import { familyOf, sameIp } from '../host/network/ip-address';

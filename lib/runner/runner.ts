@@ -4,6 +4,7 @@ import type { Journal } from '../journal/journal';
 import { messageOf } from '../ocf/failure';
 import { Interrupted, Refusal, refusalFor, SetupFailure } from './refusal';
 import type { Reporter } from './reporter';
+import { mayHaveBeenWritten, rollbackProblem } from './rollback-safety';
 import {
   detailOf,
   type RemovalContext,
@@ -13,7 +14,6 @@ import {
   type StepIo,
   type StepPlan,
 } from './step';
-import { mayHaveBeenWritten, rollbackProblem } from './used-data';
 
 /** A step and the result of its check. */
 export interface CheckedStep<AStep> {

@@ -8,7 +8,7 @@ import type { UnitDefinition } from '../host/programs/unit-definition';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { sharedStorage } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
-import type { SavedState } from '../role-state/role-state';
+import type { SavedState } from '../saved-state/saved-state';
 import { configurationDirectory } from '../xcat/layout';
 import { isGeneratedByXcat, type Service, unitFields } from './service';
 

@@ -4,7 +4,7 @@ import { attempt, Failure } from '../ocf/failure';
 import type { Log } from '../ocf/log';
 import { wordsOf } from '../ocf/parameters';
 import { ReturnCode } from '../ocf/return-codes';
-import type { SavedState } from '../role-state/role-state';
+import type { SavedState } from '../saved-state/saved-state';
 import type { SiteTable } from '../xcat/client';
 import {
   catalogue,

@@ -7,7 +7,7 @@ import { familyOf } from '../host/network/ip-address';
 import { isInstalled, run, runOk } from '../host/programs/run';
 import { type SshdSettings, sshdRuns, sshdSettings, sshPortsAt } from '../host/sshd';
 import { Deadline } from '../ocf/deadline';
-import type { SavedState } from '../role-state/role-state';
+import type { SavedState } from '../saved-state/saved-state';
 
 // sshd cannot choose its host key by address, and a second sshd cannot bind a port that the host's own holds for all addresses. So an
 // nftables rule hands connections to a virtual address to xcatha-ssh.socket, without changing a packet: firewalls and `Match` see the

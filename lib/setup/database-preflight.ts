@@ -1,6 +1,6 @@
-import { locationsText, unsharedFiles } from '../database/outside-files';
 import type { FileLocation } from '../database/provision';
-import { provisionerFor } from '../database/provisions';
+import { provisionerFor } from '../database/provisioners';
+import { locationsText, unsharedFiles } from '../database/unshared-files';
 import { readSecretLine } from '../host/files/secret-file';
 import { unitProcesses } from '../host/programs/unit-processes';
 import { startUnit, stopUnit } from '../host/programs/units';

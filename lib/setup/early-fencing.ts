@@ -6,7 +6,7 @@ import { type FenceDeviceSpec, requestedDevices } from '../cluster/fencing/reque
 import { examineFencing, verifyStoredDevices } from '../cluster/fencing/review';
 import { valueIfKnown } from '../inspection/fact';
 import type { Cluster } from '../inspection/facts/cluster';
-import type { FactQueries } from '../inspection/questions';
+import type { FactQueries } from '../inspection/queries';
 import type { SetupOptions } from '../options';
 import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../pacemaker/access';
 import { type Cib, fencingState, primitives } from '../pacemaker/cib';

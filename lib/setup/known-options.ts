@@ -19,7 +19,7 @@ import { queryCib } from '../pacemaker/access';
 import { type Cib, clusterNodes, fencingState, findResource, valuesOf } from '../pacemaker/cib';
 import { anyTarget, arbiterId, fenceId } from '../pacemaker/fencing/devices';
 import { cfglocFile, type DatabaseLocation, parseCfgloc, readCfgloc } from '../xcat/cfgloc';
-import { isSetUp } from '../xcat/records/local-set';
+import { isSetUp } from '../xcat/records/local-data-set';
 import type { NodeRecord } from '../xcat/records/node-record';
 import { readPendingOptions } from './compat/pending-options';
 import { defaults, optionKey, optionRowsWith, optionTextsOf } from './read-options';

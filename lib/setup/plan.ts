@@ -12,7 +12,7 @@ import { data, preCopyData } from './steps/data';
 import { database } from './steps/database';
 import { interfaces } from './steps/interfaces';
 import { join, leave } from './steps/join';
-import { mergeLocalWritesStep } from './steps/late-files';
+import { mergeLocalWritesStep } from './steps/merge-writes';
 import { policy } from './steps/policy';
 import { firstStart, probes, register, removeGroup } from './steps/register';
 import { admitHostStep, removeFormerNodesStep } from './steps/replacement';

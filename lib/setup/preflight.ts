@@ -11,36 +11,18 @@ import { storageFeature } from '../features/features';
 import { resolveExtras } from '../features/shares/preflight';
 import { type Finding, isProblem, type Message } from '../findings/finding';
 import { withHostRenamed } from '../host/names/hosts-file';
+import { resolveInterface } from '../host/network/add-address';
 import type { NicAddress } from '../host/network/addresses';
-import { resolveInterface } from '../host/network/claim';
 import { isIPv4, sameNetwork } from '../host/network/ip-address';
-import type { AttachMode } from '../host/storage/attachment';
 import { mountAt } from '../host/storage/mounts';
+import type { AttachMode } from '../host/storage/shared-path';
 import { requiredValue, valueIfKnown, valueOrSkip } from '../inspection/fact';
 import { requiredCluster } from '../inspection/facts/cluster';
 import { clusterAddresses } from '../inspection/facts/host-addresses';
 import type { StorageFacts } from '../inspection/facts/shared-directory';
 import { optionalTools } from '../inspection/facts/tools';
 import { localVersions } from '../inspection/facts/versions';
-import { setupFactQueries } from '../inspection/questions';
-import {
-  activeNotSetUpProblem,
-  dataSetMismatch,
-  interfaceStateProblem,
-  netmaskWarning,
-  nodeNamesProblem,
-  nodeRunningGroup,
-  notMountedProblem,
-  vipPlacementProblem,
-} from '../inspection/rules/admission';
-import {
-  accountWarnings,
-  databaseProblem,
-  hostnameProblem,
-  joinProblems,
-  nodesProblem,
-  withoutRemovedNodes,
-} from '../inspection/rules/agreement';
+import { setupFactQueries } from '../inspection/queries';
 import {
   cibConflicts,
   nodeNamesFinding,
@@ -52,12 +34,30 @@ import { unsharedFindings } from '../inspection/rules/data';
 import { unsafeRepairProblem } from '../inspection/rules/device';
 import { keaDdnsFinding } from '../inspection/rules/dhcp';
 import { selinuxFinding, toolFinding } from '../inspection/rules/host';
+import { engineProblem, moreLocalNodesProblem } from '../inspection/rules/local-xcat';
 import { absentDeviceProblems, mountProblems, peerMountProblem, secondMountProblem } from '../inspection/rules/mounts';
 import { resolverFinding } from '../inspection/rules/names';
-import { engineProblem, moreLocalNodesProblem } from '../inspection/rules/own-xcat';
+import { quorumFinding } from '../inspection/rules/node-loss';
+import {
+  accountWarnings,
+  databaseProblem,
+  hostnameProblem,
+  joinProblems,
+  nodesProblem,
+  withoutRemovedNodes,
+} from '../inspection/rules/node-mismatches';
+import {
+  activeNotSetUpProblem,
+  dataSetMismatch,
+  interfaceStateProblem,
+  netmaskWarning,
+  nodeNamesProblem,
+  nodeRunningGroup,
+  notMountedProblem,
+  vipPlacementProblem,
+} from '../inspection/rules/prerequisites';
 import { exportsFinding, namedVariantFinding } from '../inspection/rules/services';
 import { accessFindings, directoryFinding, symlinkFinding } from '../inspection/rules/storage';
-import { quorumFinding } from '../inspection/rules/survival';
 import { startupFinding } from '../inspection/rules/takeover-obstacles';
 import { bootAddressFinding } from '../inspection/rules/vip';
 import { Journal } from '../journal/journal';

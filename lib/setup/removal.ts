@@ -1,5 +1,5 @@
 import { shareddata } from '../cluster/configuration/resources';
-import { registeredExtraVips } from '../cluster/state/followers';
+import { registeredExtraVips } from '../cluster/state/colocated';
 import { registeredParameters } from '../cluster/state/group';
 import { retireCommand, staleSharesByNode } from '../cluster/state/retired';
 import { mountedElsewhere } from '../cluster/state/storage';
@@ -9,7 +9,7 @@ import { remedy, undoRun } from '../findings/remedy';
 import { isBelow, outermostPaths, trimSlash } from '../host/files/paths';
 import { requiredValue } from '../inspection/fact';
 import { requiredCluster } from '../inspection/facts/cluster';
-import { factQueries } from '../inspection/questions';
+import { factQueries } from '../inspection/queries';
 import {
   discardDataProblem,
   isDataSetSuperseded,
@@ -29,7 +29,7 @@ import { Refusal, refusalFor } from '../runner/refusal';
 import type { RemovalContext } from '../runner/step';
 import { sharedServiceDirectories } from '../services/data/directories';
 import { existsOnStorage } from '../transfer/copy';
-import { currentAttachments } from '../xcat/attached';
+import { currentAttachments } from '../xcat/attached-data';
 import { attachmentsOf, standardPaths } from '../xcat/layout';
 import type { Manifest } from '../xcat/records/manifest';
 

@@ -2,7 +2,7 @@ import { fileSystemOf, withDevicePath } from '../cluster/configuration/storage';
 import { registeredParameters } from '../cluster/state/group';
 import { type Finding, problem } from '../findings/finding';
 import { shortNameOfAddress } from '../host/names/name-service';
-import { changeAddressAdvice, redoAdvice } from '../inspection/rules/agreement';
+import { changeAddressAdvice, redoAdvice } from '../inspection/rules/node-mismatches';
 import { Journal } from '../journal/journal';
 import type { OptionName, Options, ResolvedOptions, SetupOptions } from '../options';
 import { queryCib } from '../pacemaker/access';

@@ -1,4 +1,4 @@
-import { provisionerFor } from '../database/provisions';
+import { provisionerFor } from '../database/provisioners';
 import { isProblem, type Message } from '../findings/finding';
 import { databaseTool, dbiDriver, moduleFacts, requiredTools, rsync, tar, toolFacts } from '../inspection/facts/tools';
 import { toolFinding } from '../inspection/rules/host';

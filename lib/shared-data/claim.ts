@@ -1,5 +1,5 @@
 import { uptimeSeconds } from '../host/clock';
-import { runningStartOrStop } from '../host/standstill';
+import { runningStartOrStop } from '../host/stall';
 import { recallDelegations } from '../host/storage/delegations';
 import { isStartingOnNfs4, type SharedStorage, sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import { hasStorageStalled } from '../host/storage/stuck-child';

@@ -1,15 +1,15 @@
 import { resolve } from 'node:path';
 import { isBelow } from '../host/files/paths';
-import type { SharedPath } from '../host/storage/attachment';
 import { exclusiveDisk } from '../host/storage/disk-holders';
 import { type Mount, readMounts, resolveSymlinks } from '../host/storage/mounts';
+import type { SharedPath } from '../host/storage/shared-path';
 import { removeDiskHolders } from '../host/storage/unmounting';
 import type { ActionContext } from '../ocf/agent';
 import { messageOf } from '../ocf/failure';
 import { queryCib } from '../pacemaker/access';
 import { type Cib, descendants, valuesOf } from '../pacemaker/cib';
 import { simulate } from '../pacemaker/scheduler';
-import { dataSetOfResource } from '../xcat/attached';
+import { dataSetOfResource } from '../xcat/attached-data';
 
 // The Filesystem resource unmounts the disk after this agent's stop, and reports success even if another mount namespace still has it.
 

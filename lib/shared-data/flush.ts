@@ -3,7 +3,7 @@ import { runChild } from '../host/programs/child';
 import { errorLine } from '../host/programs/error-line';
 import { readMounts, resolveMount } from '../host/storage/mounts';
 import { messageOf } from '../ocf/failure';
-import { attachedDataSets } from '../xcat/attached';
+import { attachedDataSets } from '../xcat/attached-data';
 
 // Linux keeps written data in memory for half a minute, and xCAT flushes none of its files. After a power cut they would be missing or
 // empty on the next active node.

@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { uptimeSeconds } from '../host/clock';
 import { trimSlash } from '../host/files/paths';
-import { detachedPaths } from '../host/storage/attachment';
-import { linkReplacementAt } from '../host/storage/replacement';
+import { linkReplacementAt } from '../host/storage/replaced-link';
+import { detachedPaths } from '../host/storage/shared-path';
 import { sharedStorage } from '../host/storage/storage';
 import { clearChildStall, recordChildStall, stuckChild } from '../host/storage/stuck-child';
 import type { Outcome } from '../ocf/agent';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { ReturnCode } from '../ocf/return-codes';
-import { type AttachedData, currentAttachments } from '../xcat/attached';
+import { type AttachedData, currentAttachments } from '../xcat/attached-data';
 import { type DatabaseEngine, recordsDirectory } from '../xcat/layout';
 
 // What xcat-shareddata's monitor examines.

@@ -7,7 +7,7 @@ import { isNetworkMount, mountOf, readMounts } from '../host/storage/mounts';
 import { sharedStorage, storageTimeoutMs } from '../host/storage/storage';
 import type { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
-import { usedDataSet } from '../xcat/attached';
+import { usedDataSet } from '../xcat/attached-data';
 import { recordsDirectory } from '../xcat/layout';
 
 /**

@@ -4,10 +4,10 @@ import { Readable } from 'node:stream';
 import { parentsOf } from '../host/files/paths';
 import { findProcesses, killProcess } from '../host/programs/processes';
 import { type CommandResult, failureText, type RunOptions, run, runOk } from '../host/programs/run';
-import type { SharedPath } from '../host/storage/attachment';
 import { bytesText, type TreeSize, treeSize } from '../host/storage/directory';
 import { type FileTree, reachablePath, runInTree } from '../host/storage/local-tree';
 import { lacksAclSupport, type Mount, mountOf, readMounts, resolveSymlinks } from '../host/storage/mounts';
+import type { SharedPath } from '../host/storage/shared-path';
 import { sharedStorage } from '../host/storage/storage';
 import {
   literalPattern,

@@ -2,16 +2,16 @@ import { existsSync, renameSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { syncDirectory } from '../host/files/atomic-file';
 import { unusedPath } from '../host/files/paths';
-import { hasOwnFileSystem, type SharedPath } from '../host/storage/attachment';
 import { type FileTree, fileTreeAt, localSubmounts, type Submount } from '../host/storage/local-tree';
 import { readMounts } from '../host/storage/mounts';
+import { hasOwnFileSystem, type SharedPath } from '../host/storage/shared-path';
 import { isPseudo } from '../host/storage/submounts';
 import type { StepIo } from '../runner/step';
 import { databaseEngines, isDatabaseServerPath } from '../xcat/layout';
 import { forgetListings, hasListing } from '../xcat/records/listings';
 import { dropListing } from './changed-files';
 import { type Copy, flushStorage, isFile, type Mirror, mirrorTree } from './copy';
-import { localMergeTarget, mergeNewChanges } from './switch/late-changes';
+import { localMergeTarget, mergeNewChanges } from './switch/merge-changes';
 import { awaitWriters, listWriters, requireNoWriters, writersText, writerWaitMs } from './switch/writers';
 
 // Brings shared data back to this node's own disk, for a removal and the retirement of a share.

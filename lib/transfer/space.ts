@@ -1,9 +1,9 @@
 import { existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { entryExists } from '../host/files/paths';
-import { originalPath, type SharedPath } from '../host/storage/attachment';
 import { bytesText, freeSpace, type TreeSize, treeSize } from '../host/storage/directory';
 import { reachablePath, withLocalTree } from '../host/storage/local-tree';
+import { originalPath, type SharedPath } from '../host/storage/shared-path';
 import { Deadline } from '../ocf/deadline';
 import type { SetupContext } from '../runner/step';
 import { walkTimeoutMs } from './changed-files';

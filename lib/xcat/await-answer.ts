@@ -1,9 +1,9 @@
 import { anyThreadIs } from '../host/programs/processes';
-import { clearStall, measuredLoad, recordStall, runningAction } from '../host/standstill';
+import { clearStall, measuredLoad, recordStall, runningAction } from '../host/stall';
 import { Deadline, raceTimeout } from '../ocf/deadline';
 import type { ReasonId } from '../ocf/exit-reasons';
 import { Failure } from '../ocf/failure';
-import { hasPendingStorageRequest } from './attached';
+import { hasPendingStorageRequest } from './attached-data';
 
 // How xcatd and every other service is waited for (docs/design.md, rule 28).
 

@@ -7,7 +7,7 @@ import { Deadline } from '../ocf/deadline';
 import { Failure } from '../ocf/failure';
 import { exemptFromMasking } from '../ocf/secrets';
 import { mainProcesses, xcatdActivity } from './activity';
-import { usedDataSet } from './attached';
+import { usedDataSet } from './attached-data';
 import { awaitAnswer } from './await-answer';
 
 const commandLimitMs = 15_000;

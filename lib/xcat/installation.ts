@@ -5,7 +5,7 @@ import { remedy } from '../findings/remedy';
 import { isInstalled, runOk } from '../host/programs/run';
 import { installedUnit } from '../host/programs/unit-files';
 import { unitProcesses } from '../host/programs/unit-processes';
-import { detachedPaths, originalPath } from '../host/storage/attachment';
+import { detachedPaths, originalPath } from '../host/storage/shared-path';
 import type { Deadline } from '../ocf/deadline';
 import { xcat } from './client';
 import { attachmentsOf, configurationDirectory, installedVersion, xcatdUnit } from './layout';

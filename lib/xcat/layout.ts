@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readLocalFile } from '../host/files/local-file';
 import { trimSlash } from '../host/files/paths';
-import type { SharedPath } from '../host/storage/attachment';
+import type { SharedPath } from '../host/storage/shared-path';
 import { type ServerEngine, serverEngines, serverPathsOf } from './database-servers';
 import type { Distribution } from './distribution';
 

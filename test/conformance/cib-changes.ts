@@ -3,7 +3,7 @@ import { setTimeout as setFileTimeout, test } from 'tap';
 import { setMainAddress, withGroupPinnedTo } from '../../lib/cluster/change/main-address';
 import { pinStorage, unpinStorage } from '../../lib/cluster/change/storage-pin';
 import { unregister } from '../../lib/cluster/change/unregister';
-import { readClusterStatus } from '../../lib/cluster/state/situation';
+import { readClusterStatus } from '../../lib/cluster/state/status';
 import { mountedElsewhere } from '../../lib/cluster/state/storage';
 import { queryCib } from '../../lib/pacemaker/access';
 import { readFencing } from '../../lib/pacemaker/fencing/topology';

@@ -5,7 +5,7 @@ import type { RegistrationPlan, RegistrationResult } from '../../lib/cluster/cha
 import type { UnregistrationResult } from '../../lib/cluster/change/unregister';
 import type { Format } from '../../lib/cluster/configuration/render';
 import type { Storage } from '../../lib/cluster/configuration/storage';
-import type { ClusterStatus } from '../../lib/cluster/state/situation';
+import type { ClusterStatus } from '../../lib/cluster/state/status';
 import { builtTrees, Lab, type LabNode, type ProfileName } from '../lab';
 import { sourceTree } from '../unit/cluster/sources';
 import type { RegistrarJob } from './registrar';

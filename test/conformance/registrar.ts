@@ -1,6 +1,6 @@
 import { planRegistration, type RegistrationRequest, register } from '../../lib/cluster/change/register';
 import { unregister } from '../../lib/cluster/change/unregister';
-import { readClusterStatus } from '../../lib/cluster/state/situation';
+import { readClusterStatus } from '../../lib/cluster/state/status';
 import { Failure } from '../../lib/ocf/failure';
 
 /** A call of lib/cluster that a test runs on a node. */

@@ -5,7 +5,7 @@ import { setTimeout as setFileTimeout, type Test, test } from 'tap';
 import { finishCopy } from '../../lib/transfer/copy';
 import { isUpdatedInPlace, skippedMountWarnings, updateInPlace } from '../../lib/transfer/local-copy';
 import { localSpaceProblem } from '../../lib/transfer/space';
-import { mergeHiddenWrites, recordLocalListing, writersUnderMount } from '../../lib/transfer/switch/covered';
+import { mergeHiddenWrites, recordLocalListing, writersUnderMount } from '../../lib/transfer/switch/hidden-writes';
 import { waitUntil } from '../lab/processes';
 import { sourceTree } from '../unit/support';
 import { filesIn, startWriter, switchedPath } from '../unit/transfer/switch/support';

@@ -1,10 +1,10 @@
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as setFileTimeout, test } from 'tap';
-import { readClusterStatus } from '../../lib/cluster/state/situation';
+import { readClusterStatus } from '../../lib/cluster/state/status';
 import { findingText } from '../../lib/findings/finding';
 import { remedyText } from '../../lib/findings/remedy';
 import { runStateDirectory } from '../../lib/host/run-state';
-import { type Move, simulateMove, simulateNodeLoss } from '../../lib/inspection/facts/forecast';
+import { type Move, simulateMove, simulateNodeLoss } from '../../lib/inspection/facts/simulation';
 import { takeoverObstacles } from '../../lib/inspection/rules/takeover-obstacles';
 import { Deadline } from '../../lib/ocf/deadline';
 import { queryCib } from '../../lib/pacemaker/access';

@@ -1,4 +1,4 @@
-import { toClusterStatus } from '../../lib/cluster/state/situation';
+import { toClusterStatus } from '../../lib/cluster/state/status';
 import { parseClusterState } from '../../lib/pacemaker/crm-mon';
 
 /** The situation in recorded XML of crm_mon. */

@@ -24,7 +24,7 @@ const layers: readonly (readonly string[])[] = [
   ['lib/cluster'],
   ['agents'],
   ['lib/services', 'lib/database'],
-  ['lib/role-state'],
+  ['lib/saved-state'],
   ['lib/vip', 'lib/shared-data'],
   ['lib/xcat'],
   ['lib/pacemaker'],
@@ -164,12 +164,12 @@ const monitors = {
   'xcat-vip': { folders: ['lib/vip'], files: 42 },
   'xcat-shareddata': { folders: ['lib/shared-data', 'lib/xcat'], files: 49 },
   'xcat-db': { folders: ['lib/xcat'], files: 47 },
-  'xcat-services': { folders: ['lib/services', 'lib/role-state', 'lib/xcat'], files: 71 },
+  'xcat-services': { folders: ['lib/services', 'lib/saved-state', 'lib/xcat'], files: 71 },
 };
 
 test('a monitor does not load what only a start, a stop or depth 10 needs', async (t) => {
   const common = ['xcatha.ts', 'lib/release.ts', 'agents', 'lib/ocf', 'lib/host', 'lib/pacemaker'];
-  const heavy = ['lib/host/programs/units.ts', 'lib/host/storage/attaching.ts', 'lib/xcat/client.ts'];
+  const heavy = ['lib/host/programs/units.ts', 'lib/host/storage/attach-detach.ts', 'lib/xcat/client.ts'];
   for (const [agent, { folders, files }] of Object.entries(monitors)) {
     const loaded = loadedWith(`agents/${agent}.ts`).filter((name) => shipped.includes(name));
     const isAllowed = (file: string) => [...common, ...folders].includes(folderOf(file)) && !heavy.includes(file);

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 import type { Test } from 'tap';
-import { withStallTimeout } from '../../lib/host/standstill';
+import { withStallTimeout } from '../../lib/host/stall';
 import { Deadline } from '../../lib/ocf/deadline';
 import { noLog } from '../../lib/ocf/log';
 

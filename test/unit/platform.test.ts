@@ -10,7 +10,7 @@ import { sourceTree } from './support';
 
 /** The programs that get a file's options, where the file does not name them itself. */
 const passesOptionsTo: Readonly<Record<string, string>> = {
-  'lib/cluster/state/situation.ts': 'crm_mon',
+  'lib/cluster/state/status.ts': 'crm_mon',
   'lib/daemons/retry.ts': 'crm_mon',
   'lib/database/postgresql/provision.ts': 'psql',
   'lib/database/postgresql/server.ts': 'psql',
@@ -25,7 +25,7 @@ const passesOptionsTo: Readonly<Record<string, string>> = {
 const notUsed: Readonly<Record<string, string>> = {
   // xcatha's own arguments.
   'lib/cli/command.ts': '--version',
-  'lib/daemons/roles.ts': '--now --once',
+  'lib/daemons/internal-commands.ts': '--now --once',
   'lib/features/drbd/preflight.ts': '--drbd-address --fstype --mount-options',
   'lib/readiness/comparison/facts.ts': 'compare --now',
   'lib/services/xcatd/flush-hook.ts': '--once',
@@ -35,7 +35,7 @@ const notUsed: Readonly<Record<string, string>> = {
   // What xcatha only reads or looks for.
   'lib/host/storage/drbd-configuration.ts': '-a -i -t --fencing-attribute --master-id --timeout',
   'lib/readiness/facts.ts': 'true',
-  'lib/services/dhcp/placement.ts': 'brctl',
+  'lib/services/dhcp/node-interfaces.ts': 'brctl',
   'lib/inspection/rules/host.ts': 'NTPSynchronized=yes',
   'lib/xcat/database-servers.ts': 'pg_ctlcluster',
   // Values.

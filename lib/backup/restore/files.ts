@@ -5,8 +5,8 @@ import { isBelow } from '../../host/files/paths';
 import { runOk } from '../../host/programs/run';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { savedStateDirectory } from '../../role-state/role-state';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { savedStateDirectory } from '../../saved-state/saved-state';
 import { type DataUndo, data, isCreatedHere, manifestOf } from '../../setup/steps/data';
 import { readOwner } from '../../shared-data/owner';
 import {
@@ -20,7 +20,7 @@ import {
   removeStagingDirectory,
 } from '../../transfer/copy';
 import { localSize, spaceProblem } from '../../transfer/space';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { recordsDirectory } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
 import { nodeRecordFile } from '../../xcat/records/node-record';

@@ -3,7 +3,7 @@ import { writeTargetRole } from '../../cluster/change/resource-settings';
 import { groupId } from '../../cluster/configuration/model';
 import { network } from '../../cluster/configuration/resources';
 import { disabledResourceIds } from '../../cluster/state/group';
-import { readClusterStatus } from '../../cluster/state/situation';
+import { readClusterStatus } from '../../cluster/state/status';
 import { errorOf, problem, warning } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
 import { readLocalFile } from '../../host/files/local-file';
@@ -14,7 +14,7 @@ import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access'
 import { findResource, parseCib, primitives } from '../../pacemaker/cib';
 import { needsActivation } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 
 // If the hosts are still set up, the cluster configuration is kept, and the group is only stopped during the restore.
 

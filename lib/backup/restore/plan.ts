@@ -3,17 +3,17 @@ import { type Message, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import type { StepId } from '../../journal/journal';
 import { needsActivation } from '../../runner/membership';
+import { mayHaveBeenWritten, overwriteProblem } from '../../runner/rollback-safety';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { mayHaveBeenWritten, overwriteProblem } from '../../runner/used-data';
 import { plan } from '../../setup/plan';
 import type { PlanBuilder } from '../../setup/setup';
 import { addressPlan } from '../../setup/steps/address-change';
 import { planAttributes } from '../../setup/steps/attributes';
 import { isDatabaseServerPath } from '../../xcat/layout';
 import { copyLocalData, restoreDetails, restoreFiles, withOnlyLocalPaths } from './files';
-import { listMissingFilesStep, missingDataWarnings } from './gaps';
 import { startGroup, stopGroup, unrestoredResources } from './group';
 import { localFiles } from './local-files';
+import { listMissingFilesStep, missingDataWarnings } from './missing-data';
 import { csvDump, dumpReader, isSameServer, serverDump } from './tables';
 
 // A server's dump is loaded into a copy of the node's own data directory, which fits the installed version. A registered pair keeps its

@@ -9,7 +9,7 @@ import { isBelow, trimSlash } from '../../host/files/paths';
 import { type Fact, requiredValue } from '../../inspection/fact';
 import { type Cluster, requiredCluster } from '../../inspection/facts/cluster';
 import type { Versions } from '../../inspection/facts/versions';
-import { factQueries } from '../../inspection/questions';
+import { factQueries } from '../../inspection/queries';
 import { Journal } from '../../journal/journal';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { wordsOf } from '../../ocf/parameters';
@@ -20,7 +20,7 @@ import { type CompletedOptions, completeOptions, type KnownOptions } from '../..
 import { optionKey, optionRowsWith, readOptions } from '../../setup/read-options';
 import { closeFinishedRun } from '../../setup/setup';
 import { existsOnStorage } from '../../transfer/copy';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { standardPaths } from '../../xcat/layout';
 import type { BackupIndex } from '../format';
 import { setupOrRestorePlan } from './plan';

@@ -1,7 +1,7 @@
 import { groupId } from '../../cluster/configuration/model';
 import { shareddata } from '../../cluster/configuration/resources';
 import { disabledResourceIds, registeredParameters } from '../../cluster/state/group';
-import { isStarted } from '../../cluster/state/situation';
+import { isStarted } from '../../cluster/state/status';
 import { filesystemsOf } from '../../cluster/state/storage';
 import { readDrbdRecord } from '../../features/drbd/record';
 import { type Finding, problem } from '../../findings/finding';

@@ -7,8 +7,8 @@ import {
   mergeHistory,
   reasonCompleter,
 } from '../../cluster/state/log';
-import type { FencingEvent } from '../../cluster/state/situation';
-import { fields, flag, line, listOf, number, optional, word } from '../../host/files/shape';
+import type { FencingEvent } from '../../cluster/state/status';
+import { fields, flag, line, listOf, number, optional, word } from '../../host/files/validator';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
 import type { Deadline } from '../../ocf/deadline';
 import { publishRecord, readRecords } from '../../pacemaker/attribute-records';

@@ -1,11 +1,11 @@
-import { isUngroupedCoreId } from '../../cluster/configuration/followers';
+import { isUngroupedCoreId } from '../../cluster/configuration/colocated';
 import { type FencingGap, fencingGap } from '../../cluster/fencing/gaps';
 import { storageIds } from '../../cluster/state/dependencies';
 import { groupFailures } from '../../cluster/state/failures';
 import { type MoveConstraint, movesInEffect, retriedResources } from '../../cluster/state/group';
 import { groupStarts, latestOperation, type OperationRecord, operations } from '../../cluster/state/history';
 import { clusterLog, emptyLog, mergeHistory } from '../../cluster/state/log';
-import { failedActionText, isInTransition, type NodeStatus, whyUnknown } from '../../cluster/state/situation';
+import { failedActionText, isInTransition, type NodeStatus, whyUnknown } from '../../cluster/state/status';
 import { unitFindings } from '../../features/units/checks';
 import { unitStates } from '../../features/units/resources';
 import { type Finding, headed, mergeFindings } from '../../findings/finding';
@@ -14,11 +14,12 @@ import { isActive } from '../../host/programs/units';
 import { nfsLeaseWaitTexts } from '../../host/storage/delays';
 import { fact, NotApplicable, once, runQueries, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
-import { siteSettings } from '../../inspection/facts/own-xcat';
+import { siteSettings } from '../../inspection/facts/local-xcat';
 import { requireXcatd } from '../../inspection/facts/xcat';
-import { factQueries, isGroupInTransition, isMountedElsewhere, settingsOrSkip } from '../../inspection/questions';
+import { factQueries, isGroupInTransition, isMountedElsewhere, settingsOrSkip } from '../../inspection/queries';
 import { notInCorosyncFinding, unlistedNodes } from '../../inspection/rules/cluster';
 import { failedDeviceFindings } from '../../inspection/rules/failed-devices';
+import { groupCleanup } from '../../inspection/rules/group-state';
 import { type SetupRunFacts, unfinishedRun } from '../../inspection/rules/host';
 import { probeFinding } from '../../inspection/rules/placement-causes';
 import {
@@ -28,14 +29,13 @@ import {
   replicaNodes,
   replicationReport,
 } from '../../inspection/rules/replication';
-import { groupCleanup } from '../../inspection/rules/running';
 import {
   failoverTargets,
   nodeFinding,
   shutdownLockFinding,
   takeoverObstacles,
 } from '../../inspection/rules/takeover-obstacles';
-import { startObstacles, unfinishedSetupFinding } from '../../inspection/rules/unfinished-data';
+import { startObstacles, unfinishedSetupFinding } from '../../inspection/rules/unfinished-setup';
 import { Deadline } from '../../ocf/deadline';
 import { ReturnCode } from '../../ocf/return-codes';
 import { fencingState } from '../../pacemaker/cib';

@@ -3,7 +3,7 @@ import { xmlAttribute } from '../../ocf/xml';
 import { queryCib, runToolOk } from '../../pacemaker/access';
 import { constraints, findResource, primitives } from '../../pacemaker/cib';
 import { readFencing } from '../../pacemaker/fencing/topology';
-import { addressResourceId } from '../configuration/followers';
+import { addressResourceId } from '../configuration/colocated';
 import { groupId } from '../configuration/model';
 import { network, vip } from '../configuration/resources';
 import { registeredParameters } from '../state/group';

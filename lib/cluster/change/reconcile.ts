@@ -15,7 +15,7 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { anyTarget, arbiterId } from '../../pacemaker/fencing/devices';
-import { isColocatedId } from '../configuration/followers';
+import { isColocatedId } from '../configuration/colocated';
 import {
   type Arbiter,
   banInfix,

@@ -1,5 +1,5 @@
 import { type ClusterAccess, runToolOk, waitForIdleCluster } from '../../pacemaker/access';
-import { readClusterStatus } from '../state/situation';
+import { readClusterStatus } from '../state/status';
 
 /** Longer than the stop or the start of any resource, ms. */
 const settleMs = 900_000;

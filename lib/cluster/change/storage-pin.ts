@@ -3,7 +3,7 @@ import { type ClusterAccess, queryCib, runToolOk } from '../../pacemaker/access'
 import { type Cib, constraints, type XmlElement } from '../../pacemaker/cib';
 import { groupId } from '../configuration/model';
 import { neededResources } from '../state/dependencies';
-import { readClusterStatus } from '../state/situation';
+import { readClusterStatus } from '../state/status';
 import { isPromotable, nodesRunning, usesMasterRole } from '../state/storage';
 import { deleteElements } from './draft';
 

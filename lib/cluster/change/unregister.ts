@@ -18,9 +18,9 @@ import { colocationId, groupId, locationPrefix, orderId, pingId, tuningPropertie
 import { groupResources, network, resourceDefinitions } from '../configuration/resources';
 import { addedParameters, arbiterResources, levelXml } from '../fencing/edits';
 import { isArbitrated, isGenerated } from '../fencing/plan';
-import { addressResourceIds, colocatedIds } from '../state/followers';
+import { addressResourceIds, colocatedIds } from '../state/colocated';
 import { retiredSharesId } from '../state/retired';
-import { readClusterStatus } from '../state/situation';
+import { readClusterStatus } from '../state/status';
 import { changeCib, type Draft, deleteElements, merge } from './draft';
 import { writeTargetRole } from './resource-settings';
 

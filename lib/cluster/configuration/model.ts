@@ -10,7 +10,7 @@ import {
 import { defaultFencing, deviceOf, type Fencing } from '../../pacemaker/fencing/topology';
 import { arbitratedDevices, plannedFencing } from '../fencing/plan';
 import type { FenceDeviceSpec } from '../fencing/request';
-import { isUngroupedCoreId } from './followers';
+import { isUngroupedCoreId } from './colocated';
 import {
   db,
   type GroupOptions,

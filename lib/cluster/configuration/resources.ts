@@ -3,7 +3,7 @@ import { definition as servicesAgent } from '../../../agents/xcat-services';
 import { definition as shareddataAgent } from '../../../agents/xcat-shareddata';
 import { definition as vipAgent } from '../../../agents/xcat-vip';
 import { familyOf, netmaskProblem } from '../../host/network/ip-address';
-import { stallTimeout } from '../../host/standstill';
+import { stallTimeout } from '../../host/stall';
 import type { AgentDefinition } from '../../ocf/agent';
 import { type Parameter, parameterProblem } from '../../ocf/parameters';
 

@@ -2,10 +2,10 @@ import { durationMs } from '../../ocf/duration';
 import { idOfReason } from '../../ocf/exit-reasons';
 import { ReturnCode } from '../../ocf/return-codes';
 import { type Cib, descendants, findResource, nodeStates } from '../../pacemaker/cib';
-import { type ClusterAction, parseDegradedAttribute } from '../../pacemaker/deferred-degraded';
+import { type ClusterAction, parseDegradedAttribute } from '../../pacemaker/degraded-attribute';
 import { storageIds } from './dependencies';
 import { failCounts, isFailureOutdated, operations } from './history';
-import type { ClusterStatus, FailedAction } from './situation';
+import type { ClusterStatus, FailedAction } from './status';
 
 /** A monitor that reports a resource as degraded on a node. */
 type DegradedResult = Pick<FailedAction, 'resource' | 'node' | 'interval' | 'reason'>;

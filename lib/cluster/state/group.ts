@@ -16,10 +16,10 @@ import {
   type XmlElement,
 } from '../../pacemaker/cib';
 import { epochSecondsOf, localTime } from '../../pacemaker/time';
-import { isUngroupedCoreId } from '../configuration/followers';
+import { isUngroupedCoreId } from '../configuration/colocated';
 import { filesystemId, groupId, locationPrefix, retryAttribute } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
-import { addressResourceIds } from './followers';
+import { addressResourceIds } from './colocated';
 
 /** The parameters of the registered resources, by resource and name; undefined when the group is not registered. */
 export function registeredParameters(cib: Cib): Record<string, Record<string, string>> | undefined {

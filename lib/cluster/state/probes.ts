@@ -3,8 +3,8 @@ import { type Cib, findResource, primitives } from '../../pacemaker/cib';
 import { withoutInstance } from '../../pacemaker/crm-mon';
 import { pingId } from '../configuration/model';
 import { resourceDefinitions } from '../configuration/resources';
+import { addressResourceIds, colocatedIds, registeredUnits } from './colocated';
 import { storageIds } from './dependencies';
-import { addressResourceIds, colocatedIds, registeredUnits } from './followers';
 import { isProbe, operations } from './history';
 
 // Pacemaker probes each resource once when a node joins. "Not installed" then bans the resource from that node until it is probed again.

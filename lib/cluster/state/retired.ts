@@ -3,7 +3,7 @@ import { wordsOf } from '../../ocf/parameters';
 import { type Cib, clusterNodes } from '../../pacemaker/cib';
 import { shareddata } from '../configuration/resources';
 import { readPropertySet } from '../property-set';
-import { registeredExtraVips, registeredUnits } from './followers';
+import { registeredExtraVips, registeredUnits } from './colocated';
 import { registeredParameters } from './group';
 
 /** What `xcatha-setup retire` takes out of the pair. */

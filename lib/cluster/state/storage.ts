@@ -2,7 +2,7 @@ import { Failure } from '../../ocf/failure';
 import { type Cib, filesystemResources, findResource, isTrue, metaOf, type XmlElement } from '../../pacemaker/cib';
 import { readStorage, type Storage } from '../configuration/storage';
 import { enclosing, primitivesOf } from './dependencies';
-import type { ClusterStatus } from './situation';
+import type { ClusterStatus } from './status';
 
 /**
  * Parses `--after` and resolves it in the CIB. A promotable clone means its promoted instance, with or without `:promoted`. A primitive

@@ -12,7 +12,7 @@ import { Failure } from '../../ocf/failure';
 import { ReturnCode } from '../../ocf/return-codes';
 import { cfglocFile, parseConnection } from '../../xcat/cfgloc';
 import { databaseServers, serverPathsOf } from '../../xcat/database-servers';
-import { sharedConfigError } from '../config-mistakes';
+import { sharedConfigError } from '../config-errors';
 import type { DatabaseContext } from '../database';
 import type { Server, ServerKind } from '../server-kind';
 import { chooseServer, pgdgProgram, pgdgVersionOf, psqlProgram, serverOfUnit, serverUnits } from './installed-servers';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorLine } from '../../host/programs/error-line';
-import { measuredLoad } from '../../host/standstill';
+import { measuredLoad } from '../../host/stall';
 import { sharedStorage } from '../../host/storage/storage';
 import { pollUntil } from '../../ocf/deadline';
 import { Failure, type Problem } from '../../ocf/failure';

@@ -3,7 +3,7 @@ import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { commandLine, openFiles, programName } from '../../host/programs/processes';
 import { attempt, commandMark, type Problem } from '../../ocf/failure';
-import { pathAliases } from '../../xcat/attached';
+import { pathAliases } from '../../xcat/attached-data';
 import { configurationDirectory } from '../../xcat/layout';
 
 /** Names a process other than xcatd that has locked one of xCAT's tables. Reads only /proc. */

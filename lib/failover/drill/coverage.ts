@@ -1,9 +1,9 @@
 import type { Deadline } from '../../ocf/deadline';
 import { needsOwnPackage, type ServiceName, serviceNames } from '../../services/catalogue';
 import { isConsoleServer } from '../../services/consoles';
+import { managedServices } from '../../services/required/managed-services';
 import { servicesInstalledOn } from '../../services/required/reports';
 import { installedServices } from '../../services/required/required-services';
-import { managedServices } from '../../services/required/role-services';
 import type { FailoverState } from '../failover-state';
 
 /** A service that a drill has sent no request, with the reason. */

@@ -1,10 +1,10 @@
-import { unitPrefix } from '../../cluster/configuration/followers';
+import { unitPrefix } from '../../cluster/configuration/colocated';
 import { groupId } from '../../cluster/configuration/model';
-import { type ClusterStatus, isStarted, readClusterStatus } from '../../cluster/state/situation';
+import { type ClusterStatus, isStarted, readClusterStatus } from '../../cluster/state/status';
 import { errorOf, type Finding, listText, type Message, mergeFindings, messageFor } from '../../findings/finding';
 import { queryCluster } from '../../inspection/facts/cluster';
-import { simulateMove } from '../../inspection/facts/forecast';
-import { siteSettings } from '../../inspection/facts/own-xcat';
+import { siteSettings } from '../../inspection/facts/local-xcat';
+import { simulateMove } from '../../inspection/facts/simulation';
 import { takeoverObstacles } from '../../inspection/rules/takeover-obstacles';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
@@ -17,10 +17,10 @@ import { requireNoFailedStop } from '../incidents';
 import type { FailoverIo } from '../plan';
 import { waitForRequests } from '../requests';
 import { moveFailure, waitUntilSettled, waitWithProgress } from '../with-pacemaker';
+import { startCleanupUnit } from './cleanup-unit';
 import { servicesToTest, type UntestedService } from './coverage';
-import { startCleanupUnit } from './guard';
 import type { DrillPlan } from './plan';
-import { type ServedUrl, servedUrls, type TestResult, testService, testServiceNodes } from './proofs';
+import { type ServedUrl, servedUrls, type TestResult, testService, testServiceNodes } from './service-tests';
 
 const stepIds = ['move', 'prove', 'clear', 'move-back', 'prove-back'] as const;
 type StepId = (typeof stepIds)[number];

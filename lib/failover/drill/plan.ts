@@ -1,24 +1,24 @@
 import { groupId } from '../../cluster/configuration/model';
-import { isStarted } from '../../cluster/state/situation';
+import { isStarted } from '../../cluster/state/status';
 import { failureOf, headed, listText, mergeFindings } from '../../findings/finding';
 import { isIPv4 } from '../../host/network/ip-address';
 import { isInstalled } from '../../host/programs/run';
 import { waitingFor } from '../../host/waiting';
-import { simulateMove } from '../../inspection/facts/forecast';
 import { configuredSettings, type Settings } from '../../inspection/facts/settings';
+import { simulateMove } from '../../inspection/facts/simulation';
 import { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { freshReadiness, readReadiness } from '../../readiness/exchange';
 import { readVerdicts } from '../../readiness/messages';
-import { readRequirements } from '../../readiness/needs';
+import { readRequirements } from '../../readiness/requirements';
 import { readinessText, withoutFailedDrill } from '../../readiness/verdict';
 import { type ServiceName, serviceNames } from '../../services/catalogue';
-import { managedServices } from '../../services/required/role-services';
+import { managedServices } from '../../services/required/managed-services';
 import { destinations, type FailoverState, readFailoverState } from '../failover-state';
 import { requireFreeSpace } from '../free-space';
 import type { FailoverOptions } from '../plan';
-import { answersNtp, servedPorts } from './proofs';
+import { answersNtp, servedPorts } from './service-tests';
 
 /** A drill that has passed its preconditions. Nothing has been changed yet. */
 export type DrillPlan = Awaited<ReturnType<typeof planDrill>>;

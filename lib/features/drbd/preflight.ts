@@ -27,8 +27,11 @@ import { findResource, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
 import { Refusal, refuseProblems } from '../../runner/refusal';
 import type { SetupContext } from '../../runner/step';
-import { localSetId } from '../../xcat/records/local-set';
+import { localSetId } from '../../xcat/records/local-data-set';
 import type { HandlerReview, StorageSurvey } from '../feature';
+import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
+import { deviceUuidOf, readDeviceUuid } from './metadata';
+import { drbdFileSystem } from './options';
 import {
   conflictProblem,
   type DrbdSetupMode,
@@ -41,10 +44,7 @@ import {
   sizeProblem,
   thirdNodeProblem,
   withReplacementHost,
-} from './admission';
-import { type ConfiguredResource, configuredResources, missingPrograms } from './installation';
-import { deviceUuidOf, readDeviceUuid } from './metadata';
-import { drbdFileSystem } from './options';
+} from './prerequisites';
 import { type DrbdRecord, readDrbdAddress, readDrbdRecord } from './record';
 import { type DrbdHost, type DrbdLayout, drbdResource, isWrittenForDataSet, resourceFile } from './resource-file';
 import { drbdCloneId } from './resources';

@@ -8,7 +8,7 @@ import {
   nvpairSet,
   type UngroupedResource,
 } from '../../cluster/configuration/model';
-import { type ResourceStatus, readClusterStatus } from '../../cluster/state/situation';
+import { type ResourceStatus, readClusterStatus } from '../../cluster/state/status';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';

@@ -24,7 +24,7 @@ import type { RelayRequests } from '../../runner/relay/protocol';
 import { checkPlan, performSteps, undoSteps } from '../../runner/runner';
 import { type RemovalStep, type Step, StepPlan, type StepRun, type StoragePreparation } from '../../runner/step';
 import { leaveSharedDirectory } from '../../transfer/leaving';
-import { localSetId } from '../../xcat/records/local-set';
+import { localSetId } from '../../xcat/records/local-data-set';
 import type { StorageSurvey } from '../feature';
 import { demote, drbdadm, forcePrimary, localDrbdState, takeDown } from './control';
 import { createMetadata, deviceUuidOf, eraseMetadata, readDeviceUuid } from './metadata';

@@ -1,6 +1,6 @@
-import { isAddressId } from '../../cluster/configuration/followers';
+import { isAddressId } from '../../cluster/configuration/colocated';
 import { vip } from '../../cluster/configuration/resources';
-import { registeredExtraVips } from '../../cluster/state/followers';
+import { registeredExtraVips } from '../../cluster/state/colocated';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
 import { addressesText } from '../../host/network/addresses';
@@ -16,7 +16,7 @@ import {
   isActive,
   queryBuilders,
   settingsOrSkip,
-} from '../../inspection/questions';
+} from '../../inspection/queries';
 import { isColocated } from '../../inspection/rules/registration';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
 import type { Deadline } from '../../ocf/deadline';

@@ -1,4 +1,4 @@
-import { registeredExtraVips } from '../../cluster/state/followers';
+import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { type Finding, isProblem, problem } from '../../findings/finding';
 import { namesOfAddress, otherAddressOfName } from '../../host/names/name-service';
@@ -6,7 +6,7 @@ import type { NicAddress } from '../../host/network/addresses';
 import { familyOf, hostPartProblem, isIPv4 } from '../../host/network/ip-address';
 import { hostIpInSubnet, readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
 import { filesWithAddress } from '../../inspection/facts/host';
-import { netmaskWarning } from '../../inspection/rules/admission';
+import { netmaskWarning } from '../../inspection/rules/prerequisites';
 import { bootAddressFinding, interfaceFinding } from '../../inspection/rules/vip';
 import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';

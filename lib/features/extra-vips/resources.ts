@@ -1,4 +1,4 @@
-import { addressResourceId } from '../../cluster/configuration/followers';
+import { addressResourceId } from '../../cluster/configuration/colocated';
 import {
   advertisedOperations,
   buildResource,
@@ -6,7 +6,7 @@ import {
   type UngroupedResource,
 } from '../../cluster/configuration/model';
 import { db, network, type ResourceDefinition, vip } from '../../cluster/configuration/resources';
-import { addressResources } from '../../cluster/state/followers';
+import { addressResources } from '../../cluster/state/colocated';
 import { readVirtualAddress, type VirtualAddress, virtualAddressIn } from '../../host/network/virtual-address';
 import { type Cib, valuesOf } from '../../pacemaker/cib';
 import type { ExtraVip, SetupContext } from '../../runner/step';

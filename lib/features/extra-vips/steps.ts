@@ -1,5 +1,5 @@
 import { agentCommand, runAgent } from '../../cluster/change/agent-run';
-import { addressResourceId } from '../../cluster/configuration/followers';
+import { addressResourceId } from '../../cluster/configuration/colocated';
 import { vip } from '../../cluster/configuration/resources';
 import { listText } from '../../findings/finding';
 import { addAddress, type NicAddress, nicAddresses } from '../../host/network/addresses';
@@ -12,7 +12,7 @@ import { isActiveHere, needsActivation, outdatedNodesText } from '../../runner/m
 import { type ExtraVip, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { replacementsBySubnet } from '../../services/data/peer-addresses';
 import { vipState } from '../../vip/state';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { type Row, readSite, readTable, runMakeCommand } from '../../xcat/client';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { missingNetworks } from '../../xcat/references/extra-networks';

@@ -3,7 +3,7 @@ import { applyPatch, type Draft, draftPatch } from '../../cluster/change/draft';
 import { writeParameter } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
 import { createPropertySet, deletePropertySet } from '../../cluster/property-set';
-import { registeredUnits } from '../../cluster/state/followers';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredShares, retiredSharesId, staleSharesByNode } from '../../cluster/state/retired';
 import { errorOf, type Finding, listText, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -11,9 +11,9 @@ import { currentExports } from '../../host/exports';
 import { isBelow, trimSlash, unusedPath } from '../../host/files/paths';
 import { processesUsing } from '../../host/programs/processes';
 import { runOk } from '../../host/programs/run';
-import { attachmentState, type SharedPath } from '../../host/storage/attachment';
 import { fileTreeAt } from '../../host/storage/local-tree';
 import { readMounts } from '../../host/storage/mounts';
+import { attachmentState, type SharedPath } from '../../host/storage/shared-path';
 import { mountsBelow, mountText, outermost } from '../../host/storage/submounts';
 import { processNamesText } from '../../host/storage/unmounting';
 import { pathsInUse } from '../../inspection/facts/unshared-paths';
@@ -43,7 +43,7 @@ import {
   updateInPlace,
 } from '../../transfer/local-copy';
 import { localSpaceProblem, sizeText, totalSize } from '../../transfer/space';
-import { recordLocalListing } from '../../transfer/switch/covered';
+import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { recordListing } from '../../transfer/switch/listing';
 import { listWriters, requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
 import { readTable } from '../../xcat/client';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { setParameter, setTargetRoleAndWait } from '../../cluster/change/resource-settings';
 import { shareddata } from '../../cluster/configuration/resources';
-import { registeredUnits } from '../../cluster/state/followers';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { listText, type Message, problem } from '../../findings/finding';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run } from '../../host/programs/run';
-import { attachmentState, detachedPaths, type SharedPath } from '../../host/storage/attachment';
+import { attachmentState, detachedPaths, type SharedPath } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import { localPath, whyPathCannotBeShared } from '../../inspection/facts/local-path';
 import { accountDifferences, findOwnersCommand, parseOwners } from '../../inspection/facts/node-differences';
@@ -29,7 +29,7 @@ import {
   stagedCopy,
 } from '../../transfer/copy';
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
-import { mergeHiddenWrites, mergeIntoShared, recordLocalListing } from '../../transfer/switch/covered';
+import { mergeHiddenWrites, mergeIntoShared, recordLocalListing } from '../../transfer/switch/hidden-writes';
 import {
   awaitWriters,
   listWriters,
@@ -38,7 +38,7 @@ import {
   unmanagedWriters,
   writerWaitMs,
 } from '../../transfer/switch/writers';
-import { dataSetOfResource } from '../../xcat/attached';
+import { dataSetOfResource } from '../../xcat/attached-data';
 import { shareAttachments } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
 import { addToManifest, readManifest } from '../../xcat/records/manifest';

@@ -3,7 +3,7 @@ import { databaseFor } from '../../database/engines';
 import { loggerUnits } from '../../host/programs/loggers';
 import type { Writer } from '../../host/programs/writers';
 import { catalogue, unitsOf } from '../../services/catalogue';
-import { startedState } from '../../services/running';
+import { startedState } from '../../services/started-services';
 import { xcatdProcesses } from '../../services/xcatd/service';
 import { listWriters, type UnitsAndDatabase } from '../../transfer/switch/writers';
 import { xcatdUnit } from '../../xcat/layout';

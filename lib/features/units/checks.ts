@@ -1,11 +1,11 @@
 import { groupId } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
-import { registeredUnits } from '../../cluster/state/followers';
-import { failedActionText, isInTransition } from '../../cluster/state/situation';
+import { registeredUnits } from '../../cluster/state/colocated';
+import { failedActionText, isInTransition } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
 import type { LocalUnit } from '../../host/programs/local-units';
-import type { UnitActivators } from '../../host/programs/unit-starters';
+import type { UnitActivators } from '../../host/programs/unit-activators';
 import { fact, NotApplicable, type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
 import type { Cluster } from '../../inspection/facts/cluster';
 import {
@@ -16,9 +16,9 @@ import {
   isActive,
   registeredCluster,
   settingsOrSkip,
-} from '../../inspection/questions';
+} from '../../inspection/queries';
 import { missingConstraints } from '../../inspection/rules/registration';
-import { activatorFindings } from '../../inspection/rules/unit-starters';
+import { activatorFindings } from '../../inspection/rules/unit-activators';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { type UnitState, unitStates, withLocalState } from './resources';

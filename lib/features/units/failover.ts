@@ -1,4 +1,4 @@
-import type { CustomUnit } from '../../cluster/configuration/followers';
+import type { CustomUnit } from '../../cluster/configuration/colocated';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';

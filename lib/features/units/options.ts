@@ -1,5 +1,5 @@
-import { type CustomUnit, unitResourceId } from '../../cluster/configuration/followers';
-import { registeredUnits } from '../../cluster/state/followers';
+import { type CustomUnit, unitResourceId } from '../../cluster/configuration/colocated';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { loggerUnits } from '../../host/programs/loggers';
 import { type Cib, primitives } from '../../pacemaker/cib';
 import { catalogue, serviceNames, unitsOf } from '../../services/catalogue';

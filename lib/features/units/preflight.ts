@@ -1,4 +1,4 @@
-import { registeredUnits } from '../../cluster/state/followers';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import type { Cluster } from '../../inspection/facts/cluster';
 import type { Deadline } from '../../ocf/deadline';

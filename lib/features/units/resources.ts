@@ -1,8 +1,8 @@
-import { type CustomUnit, unitResourceId } from '../../cluster/configuration/followers';
+import { type CustomUnit, unitResourceId } from '../../cluster/configuration/colocated';
 import { buildResource, colocatedMeta, groupId, type UngroupedResource } from '../../cluster/configuration/model';
 import { vip } from '../../cluster/configuration/resources';
-import { registeredUnits } from '../../cluster/state/followers';
-import type { ClusterStatus } from '../../cluster/state/situation';
+import { registeredUnits } from '../../cluster/state/colocated';
+import type { ClusterStatus } from '../../cluster/state/status';
 import { localUnits } from '../../host/programs/local-units';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import { unitResourceId } from '../../cluster/configuration/followers';
-import { registeredUnits } from '../../cluster/state/followers';
+import { unitResourceId } from '../../cluster/configuration/colocated';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredShares } from '../../cluster/state/retired';
 import { type Finding, listText, problem } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
@@ -13,7 +13,7 @@ import type { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { type Step, StepPlan } from '../../runner/step';
-import { currentAttachments } from '../../xcat/attached';
+import { currentAttachments } from '../../xcat/attached-data';
 import type { RetirableOption, Retirement } from '../feature';
 import { readUnit } from './options';
 import { unitResources } from './resources';

@@ -1,12 +1,17 @@
 import { rmSync } from 'node:fs';
 import { listText } from '../../findings/finding';
+import {
+  bindSocketToService,
+  isSocketBound,
+  type SocketBinding,
+  unbindSocket,
+} from '../../host/programs/bound-sockets';
 import { reloadUnits } from '../../host/programs/owned-units';
-import { bindSocketToService, isSocketBound, type SocketBinding, unbindSocket } from '../../host/programs/tied-sockets';
+import { activatorsOf, readLocalUnits, type UnitActivators } from '../../host/programs/unit-activators';
 import { isTrigger, serviceName, unitName } from '../../host/programs/unit-files';
 import { restoreLinks, type Symlink } from '../../host/programs/unit-links';
-import { activatorsOf, readLocalUnits, type UnitActivators } from '../../host/programs/unit-starters';
 import { disableUnits, enableAtBoot, startUnit, stopUnit } from '../../host/programs/units';
-import { activatorFindings } from '../../inspection/rules/unit-starters';
+import { activatorFindings } from '../../inspection/rules/unit-activators';
 import { Journal } from '../../journal/journal';
 import { savedProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';

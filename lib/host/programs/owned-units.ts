@@ -4,7 +4,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { removeFile, replaceFile, writeFileWithDirs } from '../files/atomic-file';
 import { ifValid, jsonValue } from '../files/json';
 import { listDir, readLocalFile } from '../files/local-file';
-import { stallTimeoutMs } from '../standstill';
+import { stallTimeoutMs } from '../stall';
 import { run, runOk } from './run';
 import { ownDropIns } from './unit-definition';
 import { hasUnitFile } from './unit-files';

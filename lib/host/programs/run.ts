@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
 import { errnoOf, Failure } from '../../ocf/failure';
 import { redact } from '../../ocf/secrets';
-import { clearStall, runningStartOrStop } from '../standstill';
+import { clearStall, runningStartOrStop } from '../stall';
 import { waitingFor } from '../waiting';
 import { errorLine } from './error-line';
 import { identityOf, killProcess } from './processes';

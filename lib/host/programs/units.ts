@@ -2,7 +2,7 @@ import { type Deadline, pollUntil, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { uptimeSeconds } from '../clock';
 import { filesIn, listDir } from '../files/local-file';
-import { clearStall, runningStartOrStop, stallTimeoutMs } from '../standstill';
+import { clearStall, runningStartOrStop, stallTimeoutMs } from '../stall';
 import { areWaitingForIoOrCpu, hasStorageStalled } from '../storage/stuck-child';
 import { hasEnded } from './processes';
 import { type CommandResult, failureCause, run, runOk } from './run';

@@ -3,7 +3,7 @@ import { attempt } from '../../ocf/failure';
 import { runChild } from '../programs/child';
 import { anyThreadIs, identityOf, isAlive, killProcess, type ProcessIdentity } from '../programs/processes';
 import { PerResourceState } from '../run-state';
-import { measuredLoad, type RunningAction, runningStartOrStop } from '../standstill';
+import { measuredLoad, type RunningAction, runningStartOrStop } from '../stall';
 import { type Mount, readMounts } from './mounts';
 import { leaseSeconds } from './nfs-statistics';
 import { clearChildStall, recordChildStall } from './stuck-child';

@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { type CommandResult, type RunOptions, run, runOk } from '../programs/run';
-import { attachmentState, isBound, originalPath, type SharedPath } from './attachment';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts, resolveSymlinks } from './mounts';
 import { inNamespace } from './namespaces';
+import { attachmentState, isBound, originalPath, type SharedPath } from './shared-path';
 import { mountsBelow } from './submounts';
 
 // Access to this node's own content of a path, also while the shared data covers it.

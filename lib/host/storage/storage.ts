@@ -5,7 +5,7 @@ import { ifValid, jsonValue } from '../files/json';
 import { type ChildResult, runChild } from '../programs/child';
 import { killProcess } from '../programs/processes';
 import { selfCommand } from '../programs/self';
-import { measuredLoad, runningAction, runningStartOrStop } from '../standstill';
+import { measuredLoad, runningAction, runningStartOrStop } from '../stall';
 import { waitingFor } from '../waiting';
 import type { Delay } from './delays';
 import { type Mount, readMounts, resolveMount } from './mounts';

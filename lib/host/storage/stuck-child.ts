@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readLocalFile } from '../files/local-file';
 import { anyThreadIs, asIdentity, cpuAndIo, identityOf, isAlive, type ProcessIdentity } from '../programs/processes';
 import { dropState, hasStateWithPrefix, loadState, loadStates, runStateDirectory, storeState } from '../run-state';
-import { clearStall, hasStalled, recordStall, type StallDuration } from '../standstill';
+import { clearStall, hasStalled, recordStall, type StallDuration } from '../stall';
 import { readMounts, resolveMount } from './mounts';
 
 // A child process that the storage has not answered outlives its action. The time for which it has made no progress is the standstill of

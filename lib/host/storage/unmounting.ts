@@ -3,7 +3,7 @@ import { Failure } from '../../ocf/failure';
 import { readLocalFile } from '../files/local-file';
 import { ancestors, anyThreadIs, hasEnded, killProcess, processesUsing, programName } from '../programs/processes';
 import { type CommandResult, failureText, run } from '../programs/run';
-import { stallTimeoutMs } from '../standstill';
+import { stallTimeoutMs } from '../stall';
 import { diskHolders, type Holder, sharesNamespace } from './disk-holders';
 import { isSingleNodeFileSystem, type Mount, mountAt, readMounts } from './mounts';
 import { mountsIn, type NsPath, nsenterCommand, otherNamespaces } from './namespaces';

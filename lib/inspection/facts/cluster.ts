@@ -1,5 +1,5 @@
 import { locationPrefix } from '../../cluster/configuration/model';
-import { type ClusterStatus, readClusterStatus } from '../../cluster/state/situation';
+import { type ClusterStatus, readClusterStatus } from '../../cluster/state/status';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';

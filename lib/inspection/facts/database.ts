@@ -1,9 +1,9 @@
 import { liveConfigError } from '../../database/database-server';
 import { databaseFor, serverKinds } from '../../database/engines';
-import { unsharedFiles } from '../../database/outside-files';
 import type { FileLocation } from '../../database/provision';
-import { provisionerFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisioners';
 import { querySiteTable, riskySettings } from '../../database/server-kind';
+import { unsharedFiles } from '../../database/unshared-files';
 import { addressesOf } from '../../host/names/resolver';
 import { databaseContext } from '../../local-services';
 import type { Deadline } from '../../ocf/deadline';

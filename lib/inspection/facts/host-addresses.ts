@@ -5,7 +5,7 @@ import { nicAddresses } from '../../host/network/addresses';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
 import { corosyncNodes } from '../../pacemaker/corosync';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import type { NodeRecord } from '../../xcat/records/node-record';
 import { type Addressing, type PairNetwork, pairAddressing } from '../../xcat/references/addressing';
 import { siteValue, type TableRows } from '../../xcat/references/rows';

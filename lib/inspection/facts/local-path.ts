@@ -1,8 +1,8 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { isBelow } from '../../host/files/paths';
-import { checkPathCanBeShared } from '../../host/storage/attaching';
-import type { AttachMode, SharedPath } from '../../host/storage/attachment';
+import { checkPathCanBeShared } from '../../host/storage/attach-detach';
 import { isNetworkMount, mountOf, readMounts, resolveSymlinks } from '../../host/storage/mounts';
+import type { AttachMode, SharedPath } from '../../host/storage/shared-path';
 import { messageOf } from '../../ocf/failure';
 
 /** A path of this node that is not attached. */

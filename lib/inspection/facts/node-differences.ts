@@ -6,8 +6,8 @@ import { shellWord } from '../../host/programs/shell-word';
 import { pseudoPathsIn } from '../../host/storage/submounts';
 import { type InterfaceEntry, nicOf, parseInterfaceEntries } from '../../services/dhcp/interfaces';
 import type { Row } from '../../xcat/client';
+import type { FileOwners, TableInterfaces } from '../../xcat/records/data-set-origin';
 import type { OwnAddress } from '../../xcat/records/node-record';
-import type { FileOwners, TableInterfaces } from '../../xcat/records/origin';
 import { type Host, hostNameTests } from '../../xcat/references/host-naming';
 
 type AccountsOfNode = { readonly node: string; readonly accounts: Accounts };

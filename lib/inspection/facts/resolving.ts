@@ -11,9 +11,9 @@ import type { Deadline } from '../../ocf/deadline';
 import { attempt, Failure } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { forwardersIn, readNamedConf } from '../../services/dns/named-conf';
-import { startedState } from '../../services/running';
+import { startedState } from '../../services/started-services';
 import { isEnabled, type SiteTable } from '../../xcat/client';
-import { readLocalTable } from './own-xcat';
+import { readLocalTable } from './local-xcat';
 
 /** What queries on the active node show. */
 export interface ResolvingFacts {

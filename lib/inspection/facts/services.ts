@@ -7,16 +7,16 @@ import { isInstalled } from '../../host/programs/run';
 import { installedUnit } from '../../host/programs/unit-files';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { isEnabledAtBoot } from '../../host/programs/units';
-import type { SharedPath } from '../../host/storage/attachment';
+import type { SharedPath } from '../../host/storage/shared-path';
 import type { Deadline } from '../../ocf/deadline';
 import type { Cib } from '../../pacemaker/cib';
 import { dhcpUnits, wantedDhcp } from '../../services/dhcp/dhcpd';
 import { kea } from '../../services/dhcp/kea';
 import { allSharedPaths, editedExports, nfs } from '../../services/nfs/service';
 import { packageOf } from '../../services/packages';
+import { configuredServices, managedServices } from '../../services/required/managed-services';
 import { installedServices, missingServices } from '../../services/required/required-services';
-import { configuredServices, managedServices } from '../../services/required/role-services';
-import { isStarting, startedState } from '../../services/running';
+import { isStarting, startedState } from '../../services/started-services';
 import { hasFlushHook } from '../../services/xcatd/flush-hook';
 import { xcatdPsTitles } from '../../services/xcatd/service';
 import { cachingFileSystems, flushUnit } from '../../shared-data/flush';
@@ -24,7 +24,7 @@ import { isEnabled, siteOf } from '../../xcat/client';
 import { unitNames } from '../../xcat/distribution';
 import { NotApplicable } from '../fact';
 import type { Cluster } from './cluster';
-import { readLocalTable } from './own-xcat';
+import { readLocalTable } from './local-xcat';
 
 /** Undefined if the group is not registered or its services are not known. `directory`: the shared directory, if this node can read it. */
 export async function serviceListFacts(

@@ -1,18 +1,18 @@
 import { parametersFor, type ResourceDefinition, shareddata, vip } from '../../cluster/configuration/resources';
-import { registeredExtraVips } from '../../cluster/state/followers';
+import { registeredExtraVips } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { trimSlash } from '../../host/files/paths';
 import { splitAlias } from '../../host/network/interfaces';
 import { prefixLength } from '../../host/network/ip-address';
 import { readVirtualAddress, type VirtualAddress } from '../../host/network/virtual-address';
-import type { AttachMode, SharedPath } from '../../host/storage/attachment';
+import type { AttachMode, SharedPath } from '../../host/storage/shared-path';
 import { Journal } from '../../journal/journal';
 import { attempt } from '../../ocf/failure';
 import { parseBoolean, wordsOf } from '../../ocf/parameters';
 import { exemptFromMasking } from '../../ocf/secrets';
 import type { SetupOptions } from '../../options';
 import type { Cib } from '../../pacemaker/cib';
-import { currentAttachments } from '../../xcat/attached';
+import { currentAttachments } from '../../xcat/attached-data';
 import { configuredAttachments, type DatabaseEngine, standardPaths } from '../../xcat/layout';
 
 /** What the management node is set up with, defaults filled in. */

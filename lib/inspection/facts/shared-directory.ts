@@ -6,9 +6,9 @@ import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readOwner } from '../../shared-data/owner';
 import { recordsDirectory, standardPaths } from '../../xcat/layout';
+import { type DataSetOrigin, dataSetOriginFile, type FileOwners } from '../../xcat/records/data-set-origin';
 import { type Manifest, manifestFile } from '../../xcat/records/manifest';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
-import { type DataSetOrigin, dataSetOriginFile, type FileOwners } from '../../xcat/records/origin';
 import { NotApplicable } from '../fact';
 import { findOwnersCommand, parseOwners } from './node-differences';
 

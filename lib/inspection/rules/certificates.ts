@@ -2,7 +2,7 @@ import { type Finding, mergeFindings, ok, problem, warning } from '../../finding
 import { remedy, savingFirst } from '../../findings/remedy';
 import type { CertificateFacts } from '../../xcat/certificates';
 import { NotApplicable, valueOrSkip } from '../fact';
-import { type Check, check, type Facts, settingsOrSkip } from '../questions';
+import { type Check, check, type Facts, settingsOrSkip } from '../queries';
 
 const dayMs = 24 * 3600 * 1000;
 const renewal = savingFirst('/etc/xcat /root/.xcat', 'xcatconfig -c');

@@ -18,11 +18,11 @@ import { isSameNode } from '../../pacemaker/fencing/devices';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { Cluster } from '../facts/cluster';
 import { crmHandlers } from '../facts/replication';
-import { type Check, check, clusterOrSkip, obstaclesOfCheck, settingsOrSkip } from '../questions';
+import { type Check, check, clusterOrSkip, obstaclesOfCheck, settingsOrSkip } from '../queries';
+import { quorumFinding } from './node-loss';
 import { probeFinding } from './placement-causes';
-import { quorumFinding } from './survival';
 import { nodeFinding, shutdownLockFinding } from './takeover-obstacles';
-import { startObstacles } from './unfinished-data';
+import { startObstacles } from './unfinished-setup';
 
 /** Corosync and Pacemaker. */
 export const clusterChecks: readonly Check[] = [

@@ -31,7 +31,7 @@ import {
   skipIfUnfinished,
   storageOrSkip,
   wasRemovedElsewhere,
-} from '../questions';
+} from '../queries';
 import { lostStorageAdvice } from './removal';
 import { type SharedLayout, sharePathProblem } from './shareable-paths';
 

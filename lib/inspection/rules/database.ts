@@ -1,9 +1,9 @@
-import { locationsText } from '../../database/outside-files';
+import { locationsText } from '../../database/unshared-files';
 import { mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { reasonsPage, remedy } from '../../findings/remedy';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Check, check, registeredCluster, requireActive, settingsOrSkip, skipIfUnfinished } from '../questions';
+import { type Check, check, registeredCluster, requireActive, settingsOrSkip, skipIfUnfinished } from '../queries';
 import { startObstacle } from './takeover-obstacles';
 
 const dayMs = 24 * 3600_000;

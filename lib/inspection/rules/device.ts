@@ -5,7 +5,7 @@ import { remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { type Cib, filesystemResources, findResource, valuesOf, type XmlElement } from '../../pacemaker/cib';
 import { NotApplicable } from '../fact';
-import { check, registeredCluster, settingsOrSkip } from '../questions';
+import { check, registeredCluster, settingsOrSkip } from '../queries';
 
 /** A Filesystem resource whose device is a tag (LABEL=, UUID=) runs only as long as the manual mount lasts, and cannot start again. */
 export const deviceCheck = check('group-device', 'the Filesystem resource names its device by a path', (facts) => {

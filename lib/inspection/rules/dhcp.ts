@@ -5,7 +5,7 @@ import { commandText } from '../../xcat/references/change';
 import { enabledRows } from '../../xcat/references/rows';
 import { type AttributeChange, networkContains } from '../../xcat/tables';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Facts, requireActive } from '../questions';
+import { type Facts, requireActive } from '../queries';
 
 const setUpAgain = 'run xcatha-setup on this node again';
 

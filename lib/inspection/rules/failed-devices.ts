@@ -1,4 +1,4 @@
-import { type FailedAction, failedActionText, isStarted } from '../../cluster/state/situation';
+import { type FailedAction, failedActionText, isStarted } from '../../cluster/state/status';
 import { type Finding, listText, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
 import { attributesOfNode, fencingState } from '../../pacemaker/cib';

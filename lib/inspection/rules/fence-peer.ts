@@ -9,9 +9,9 @@ import { type Cib, fencingState, findResource, nodeStates } from '../../pacemake
 import type { Cluster } from '../facts/cluster';
 import type { Replication } from '../facts/replication';
 import { drbdPackages } from './drbd-packages';
+import { ignoresQuorum } from './node-loss';
 import { operationTimeoutMs } from './registration';
 import { drbdGuide } from './replication';
-import { ignoresQuorum } from './survival';
 
 // DRBD's fence-peer handler. When a node is lost, DRBD promotes the other copy only if the handler succeeds there. The scheduler knows
 // nothing of that, and a planned move does not call the handler.

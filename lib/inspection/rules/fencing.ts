@@ -29,7 +29,7 @@ import { longestDelayMs, missingParameters, secondsText } from '../../pacemaker/
 import { deviceOf, type Fencing, hasArbiter, levelsFor, readFencing } from '../../pacemaker/fencing/topology';
 import { NotApplicable, valueIfKnown } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
-import { type Check, check, clusterOrSkip, type Facts, obstaclesOfCheck, settingsOrSkip } from '../questions';
+import { type Check, check, clusterOrSkip, type Facts, obstaclesOfCheck, settingsOrSkip } from '../queries';
 import { failedDeviceFinding, powerOnFailureFindings } from './failed-devices';
 import { startupFinding } from './takeover-obstacles';
 

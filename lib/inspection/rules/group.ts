@@ -25,11 +25,11 @@ import {
   settingsOrSkip,
   storageOrSkip,
   wasRemovedElsewhere,
-} from '../questions';
+} from '../queries';
 import { deviceCheck } from './device';
 import { singleNodeWarning } from './nodes';
 import { missingConstraints, operationProblems, orderOf } from './registration';
-import { awaitedNodesFinding } from './unfinished-data';
+import { awaitedNodesFinding } from './unfinished-setup';
 
 const resourceNames = resourceDefinitions.map(({ name }) => name);
 

@@ -5,7 +5,7 @@ import { bytesText } from '../../host/storage/directory';
 import { packageName } from '../../xcat/distribution';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { databaseTool, optionalTools, requiredTools, type Tool } from '../facts/tools';
-import { type Check, check, type Facts, settingsOrSkip } from '../questions';
+import { type Check, check, type Facts, settingsOrSkip } from '../queries';
 
 /** systemd refuses to reload with less space free in /run (RELOAD_DISK_SPACE_MIN), and every start needs a reload. */
 const runBytes = 16 * 1024 * 1024;

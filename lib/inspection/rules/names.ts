@@ -5,8 +5,8 @@ import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import type { ResolvConfConflict } from '../facts/network-managers';
 import { dnsLoopRemedy, type ResolvingFacts } from '../facts/resolving';
-import { type Check, check, requireActive, settingsOrSkip } from '../questions';
-import { hostnameProblem } from './agreement';
+import { type Check, check, requireActive, settingsOrSkip } from '../queries';
+import { hostnameProblem } from './node-mismatches';
 
 const restart = remedy`when the whole group may restart, ${{ restart: 'xcat-vip' }}`;
 const disableNameserver = remedy`${{ setParameter: { resource: 'xcat-vip', name: 'set_nameserver', value: 'false' } }}, which restarts the group`;

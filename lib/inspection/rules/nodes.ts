@@ -7,17 +7,9 @@ import type { NodeRecord } from '../../xcat/records/node-record';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
 import { accountDifferences, type Difference, interfaceDifferences, tableInterfaces } from '../facts/node-differences';
 import type { Versions } from '../facts/versions';
-import {
-  type Check,
-  check,
-  clusterOrSkip,
-  type Facts,
-  requireActive,
-  settingsOrSkip,
-  storageOrSkip,
-} from '../questions';
-import { changeAddressAdvice, redoAdvice, versionProblems } from './agreement';
+import { type Check, check, clusterOrSkip, type Facts, requireActive, settingsOrSkip, storageOrSkip } from '../queries';
 import { interfaceFindings } from './dhcp';
+import { changeAddressAdvice, redoAdvice, versionProblems } from './node-mismatches';
 
 /** Compares what the nodes have recorded of themselves on the shared directory. */
 export const nodeChecks: readonly Check[] = [

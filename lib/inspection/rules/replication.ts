@@ -1,6 +1,6 @@
 import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../../cluster/state/drbd';
 import { bans } from '../../cluster/state/group';
-import type { ResourceStatus } from '../../cluster/state/situation';
+import type { ResourceStatus } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
 import { guardedCommand, remedy, showFailures } from '../../findings/remedy';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';

@@ -4,7 +4,7 @@ import { commandText, groupedBy } from '../../xcat/references/change';
 import { networksBypassingServiceNodes } from '../../xcat/references/service-nodes';
 import { xcatmasterKeyword } from '../../xcat/tables';
 import { valueOrSkip } from '../fact';
-import { type Check, check, type Facts, requireTables } from '../questions';
+import { type Check, check, type Facts, requireTables } from '../queries';
 
 export const serviceNodeCheck: Check = check(
   'service-nodes',

@@ -5,10 +5,10 @@ import { packagesText } from '../../services/required/required-services';
 import { flushHookFile } from '../../services/xcatd/flush-hook';
 import { flushUnit } from '../../shared-data/flush';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
-import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../questions';
+import { type Check, check, isActive, settingsOrSkip, storageOrSkip } from '../queries';
 import { dhcpFinding, keaDdnsFinding } from './dhcp';
-import { degradedFindings, reasonFinding } from './running';
-import { managedActivatorFindings } from './unit-starters';
+import { degradedFindings, reasonFinding } from './group-state';
+import { managedActivatorFindings } from './unit-activators';
 
 /** Checks of the management node's services, which only the cluster may start and stop. */
 export const serviceChecks: readonly Check[] = [

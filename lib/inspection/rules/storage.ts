@@ -1,10 +1,10 @@
 import { type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import type { AttachMode } from '../../host/storage/attachment';
 import { type DirectoryFacts, isUnsafelyWritable } from '../../host/storage/directory';
 import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
+import type { AttachMode } from '../../host/storage/shared-path';
 import { NotApplicable, valueOrSkip } from '../fact';
-import { type Check, check, type Facts, settingsOrSkip, storageOrSkip } from '../questions';
+import { type Check, check, type Facts, settingsOrSkip, storageOrSkip } from '../queries';
 
 const mib = 1024 * 1024;
 /** With less space, writes by xCAT, its database or a monitor may soon fail. */

@@ -1,7 +1,7 @@
 import { cleanupRemedy, groupId, remedyForResources } from '../../cluster/configuration/model';
 import { groupFailures } from '../../cluster/state/failures';
 import { disabledResourceIds } from '../../cluster/state/group';
-import type { ClusterStatus, NodeStatus, ResourceStatus } from '../../cluster/state/situation';
+import type { ClusterStatus, NodeStatus, ResourceStatus } from '../../cluster/state/status';
 import { type Finding, headed, listText, mergeFindings, problem, warning } from '../../findings/finding';
 import { onlyIfGone, reasonsPage, remedy } from '../../findings/remedy';
 import { exitReasons, idOfReason, type ReasonId } from '../../ocf/exit-reasons';
@@ -9,11 +9,11 @@ import { type Cib, clusterNodes, clusterProperty, fencingState, isFalse, isTrue 
 import { corosyncValues } from '../../pacemaker/corosync';
 import { type Fact, valueIfKnown } from '../fact';
 import type { Cluster } from '../facts/cluster';
-import type { Simulation, SimulationResult } from '../facts/forecast';
+import type { Simulation, SimulationResult } from '../facts/simulation';
 import { promotionObstacles } from './fence-peer';
+import { fencingFindings, ignoresQuorum, votesFinding } from './node-loss';
 import { notSetUpFinding, probeFinding } from './placement-causes';
 import { replicaFinding } from './replication';
-import { fencingFindings, ignoresQuorum, votesFinding } from './survival';
 
 /** Something that keeps a node from taking over. */
 export interface Obstacle extends Finding {

@@ -1,7 +1,7 @@
 import { listed, listText, ok, warning } from '../../findings/finding';
 import { remedy, savingFirst } from '../../findings/remedy';
 import { NotApplicable, valueOrSkip } from '../fact';
-import { type Check, check, requireActive, settingsOrSkip } from '../questions';
+import { type Check, check, requireActive, settingsOrSkip } from '../queries';
 
 const reinstallCommands = {
   debian: 'apt-get install --reinstall',

@@ -8,7 +8,7 @@ import { shellWord } from '../../host/programs/shell-word';
 import { sshSocket } from '../../services/ssh';
 import { NotApplicable, valueOrSkip } from '../fact';
 import { virtualAddressesOf } from '../facts/settings';
-import { type Check, check, isActive, settingsOrSkip, skipIfUnfinished } from '../questions';
+import { type Check, check, isActive, settingsOrSkip, skipIfUnfinished } from '../queries';
 
 /** Checks that only the active node has the virtual address, that only the cluster adds or removes it, and that ssh to it works. */
 export const networkChecks: readonly Check[] = [

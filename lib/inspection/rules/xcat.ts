@@ -20,7 +20,7 @@ import { oneHostAdvice, oneHostSettings } from '../../xcat/references/single-hos
 import { type AttributeChange, untrustedNames } from '../../xcat/tables';
 import { valueIfKnown, valueOrSkip } from '../fact';
 import type { Tables } from '../facts/xcat';
-import { type Check, check, type Facts, requireActive, requireTables, settingsOrSkip } from '../questions';
+import { type Check, check, type Facts, requireActive, requireTables, settingsOrSkip } from '../queries';
 
 /** A finding names only this many rows, since a table may have thousands. */
 const shownRows = 5;

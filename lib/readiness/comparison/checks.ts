@@ -1,13 +1,13 @@
 import { ageText, type Finding, mergeFindings, ok, reworded, unknown, warning } from '../../findings/finding';
 import { type Remedy, remedy } from '../../findings/remedy';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../../inspection/fact';
-import { type Check, check, clusterOrSkip, skipIfUnfinished } from '../../inspection/questions';
-import { clockToleranceSeconds } from '../../inspection/rules/agreement';
+import { type Check, check, clusterOrSkip, skipIfUnfinished } from '../../inspection/queries';
+import { clockToleranceSeconds } from '../../inspection/rules/node-mismatches';
+import { globMatcher } from './compared-paths';
 import { comparisons, findingsOf, type HostComparison } from './comparisons';
 import { type Comparison, type ComparisonFacts, type Peer, staleSeconds } from './facts';
 import type { DetailedFinding } from './file-findings';
 import { pairOf } from './pair';
-import { globMatcher } from './places';
 import { compareTimer } from './refresh';
 import { keyAdvice } from './report';
 import { passiveJobFindings } from './state-findings';

@@ -7,8 +7,8 @@ import {
   synclistFinding,
   takeoverFileFinding,
 } from './file-findings';
-import { passiveWritesFinding } from './own-copy-finding';
 import type { Pair } from './pair';
+import { passiveWritesFinding } from './passive-writes-finding';
 import { forwardingFinding, jobFinding, routeFinding, timeFinding } from './state-findings';
 
 /** One respect in which two hosts are compared. `judge` may throw NotApplicable. */

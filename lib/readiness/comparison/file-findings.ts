@@ -5,10 +5,10 @@ import { hashLimitMiB } from '../../host/files/fingerprint';
 import { NotApplicable } from '../../inspection/fact';
 import { versionFile } from '../../xcat/layout';
 import { groupedBy } from '../../xcat/references/change';
+import { globMatcher, ignoreFile, isLoadedByService, xcatRoot } from './compared-paths';
 import { directoryRemedies, fileRemedies, nonCopyRemedy } from './file-remedies';
 import { type SectionName, sharedStorageMarker } from './listing';
 import { type Comparison, compareSection, type Difference, ignoreAdvice, isComplete, type Pair } from './pair';
-import { globMatcher, ignoreFile, isLoadedByService, xcatRoot } from './places';
 import { configuredScopePaths, type Scope } from './scope';
 
 /** A finding that names only some of the differences has a line for each in `details`. */

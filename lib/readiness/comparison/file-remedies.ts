@@ -1,9 +1,9 @@
 import { guardedCommand, nodeNameCondition, onlyOnNode, type Remedy, remedy } from '../../findings/remedy';
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { shellWord } from '../../host/programs/shell-word';
+import { isAccountFile, isOnHostOnlyList } from './compared-paths';
 import { exportPrefix, type Host, sharedStorageMarker } from './listing';
 import type { Difference, Pair } from './pair';
-import { isAccountFile, isOnHostOnlyList } from './places';
 
 // A digest and a time do not tell which host is right, so the administrator gets both choices. A command may be pasted much later, or on
 // the other host. It therefore acts only on its node, and only while both hosts are as they were compared.

@@ -2,8 +2,8 @@ import { dirname, join } from 'node:path';
 import { expandGlob } from '../../host/files/path-lookup';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import type { TrackedFiles } from './inputs';
-import { isHostSpecific, isLoadedByService, serviceConfigPatterns } from './places';
+import { isHostSpecific, isLoadedByService, serviceConfigPatterns } from './compared-paths';
+import type { TrackedFiles } from './tracked-files';
 
 /** The directives with which Apache, chronyd, rsyslog and sshd read further configuration, certificates and accounts. */
 const directive =

@@ -1,9 +1,9 @@
 import { basename, join, resolve } from 'node:path';
 import { isBelow } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
-import type { TrackedFiles } from './inputs';
-import { xcatRoot } from './places';
+import { xcatRoot } from './compared-paths';
 import { type Edit, isActiveFlag, readSchedules, type ScheduleEntry, withoutComments } from './schedules';
+import type { TrackedFiles } from './tracked-files';
 
 /** What a scheduled job does, as a host reports it. */
 export interface Job extends Pick<ScheduleEntry, 'file' | 'place' | 'line'> {

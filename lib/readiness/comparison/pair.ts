@@ -1,7 +1,7 @@
 import type { Fingerprint, Fingerprints } from '../../host/files/fingerprint';
 import { parentsOf } from '../../host/files/paths';
+import { globMatcher, ignoreFile, isAccountFile, isOnHostOnlyList } from './compared-paths';
 import type { Host, Sections } from './listing';
-import { globMatcher, ignoreFile, isAccountFile, isOnHostOnlyList } from './places';
 import type { Scope } from './scope';
 
 /** Two hosts that are compared. */

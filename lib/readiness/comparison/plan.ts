@@ -5,9 +5,9 @@ import { messageOf } from '../../ocf/failure';
 import { obstacleFindings } from './checks';
 import { comparisons, findingsOf } from './comparisons';
 import { readPeers } from './facts';
-import { localJobs, scanHost } from './measure';
 import { pairOf } from './pair';
 import { clusterKey, sharedDataKey } from './report';
+import { localJobs, scanHost } from './scan';
 import { passiveJobFindings } from './state-findings';
 
 const limitMs = 45_000;

@@ -6,26 +6,25 @@ import { withLockOrTimeout } from '../../host/lock';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { stopTrigger } from '../../host/programs/units';
 import { bootId } from '../../host/run-state';
-import { detachedPaths } from '../../host/storage/attachment';
+import { detachedPaths } from '../../host/storage/shared-path';
 import { Journal, journalFile } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import { attempt } from '../../ocf/failure';
 import { queryCib } from '../../pacemaker/access';
 import { nodeAttributes, readAttribute } from '../../pacemaker/node-attributes';
-import { startedState } from '../../services/running';
+import { startedState } from '../../services/started-services';
 import { virtualAddressesHere } from '../../vip/state';
-import { currentAttachments, isStorageResponsive, usedDataSet } from '../../xcat/attached';
+import { currentAttachments, isStorageResponsive, usedDataSet } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';
 import { attachmentsOf, bootFileDirs, databaseEngines, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { hasListing } from '../../xcat/records/listings';
-import { isSetUp } from '../../xcat/records/local-set';
+import { isSetUp } from '../../xcat/records/local-data-set';
 import { loadCached, saveState, stateDirectory } from '../cache';
 import { withdrawReadiness } from '../messages';
+import { globMatcher } from './compared-paths';
 import { hasUnreadFiles, type Listing, type PassiveWrites } from './listing';
-import { type ScanCache, type ScanRequest, scanHost } from './measure';
-import { findPassiveWrites, resetPassiveWrites } from './own-copy';
-import { globMatcher } from './places';
+import { findPassiveWrites, resetPassiveWrites } from './passive-writes';
 import {
   clusterKey,
   deleteReportPages,
@@ -39,6 +38,7 @@ import {
   sharedDataKey,
   withdrawReport,
 } from './report';
+import { type ScanCache, type ScanRequest, scanHost } from './scan';
 import { clusterMountPoints, configuredLocalPaths, readScope, type Scope, type TableScope } from './scope';
 
 /** Runs `refreshReport` and the readiness test on every node that is set up, so that no monitor has to. */

@@ -3,7 +3,7 @@ import { trimSlash } from '../../host/files/paths';
 import { textLines } from '../../host/files/text-file';
 import { shellWord } from '../../host/programs/shell-word';
 import { unitDirectories } from '../../host/programs/unit-files';
-import type { TrackedFiles } from './inputs';
+import type { TrackedFiles } from './tracked-files';
 
 // Reads what cron, anacron and systemd's timers run.
 

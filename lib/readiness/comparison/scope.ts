@@ -7,7 +7,7 @@ import { sharedStorage } from '../../host/storage/storage';
 import { hostFiles, pathsThatFailOver } from '../../inspection/facts/unshared-paths';
 import type { Deadline } from '../../ocf/deadline';
 import { type Cib, primitives, valuesOf } from '../../pacemaker/cib';
-import { currentAttachments } from '../../xcat/attached';
+import { currentAttachments } from '../../xcat/attached-data';
 import { readTable } from '../../xcat/client';
 import { synclistSources } from '../../xcat/files/synclist';
 import { policyUsers } from '../../xcat/files/users';

@@ -14,11 +14,11 @@ import { type Route, routeFinder } from '../../host/network/routes';
 import { NotApplicable } from '../../inspection/fact';
 import { timeConfigFiles } from '../../services/ntp/time-config';
 import { groupedBy } from '../../xcat/references/change';
+import { ignoreFile } from './compared-paths';
 import type { Job } from './jobs';
 import type { Host } from './listing';
-import { routeLimit } from './measure';
 import { ignoreAdvice, type Pair } from './pair';
-import { ignoreFile } from './places';
+import { routeLimit } from './scan';
 import { type Edit, redactionMarker } from './schedules';
 
 // What the hosts report that is no file to compare: kernel settings, routes, the time service's answer, and jobs.

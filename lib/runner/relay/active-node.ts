@@ -1,13 +1,13 @@
 import { shareddata } from '../../cluster/configuration/resources';
-import { isStarted } from '../../cluster/state/situation';
-import { requireValid } from '../../host/files/shape';
+import { isStarted } from '../../cluster/state/status';
+import { requireValid } from '../../host/files/validator';
 import { waitingFor } from '../../host/waiting';
 import { runQueries, valueIfKnown } from '../../inspection/fact';
-import { factQueries, isMountedElsewhere } from '../../inspection/questions';
+import { factQueries, isMountedElsewhere } from '../../inspection/queries';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { SetupOptions } from '../../options';
-import { isSetUp } from '../../xcat/records/local-set';
+import { isSetUp } from '../../xcat/records/local-data-set';
 import { Refusal } from '../refusal';
 import { sendRequest } from './channel';
 import { type RelayRequests, type SharedDirectoryInfo, validDirectoryInfo } from './protocol';

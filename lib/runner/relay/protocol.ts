@@ -12,13 +12,13 @@ import {
   optional,
   type TypeOf,
   type Validator,
-} from '../../host/files/shape';
+} from '../../host/files/validator';
 import type { StorageFacts } from '../../inspection/facts/shared-directory';
 import type { HostKeys } from '../../services/ssh';
 import type { OwnerRecord } from '../../shared-data/owner';
 import type { SiteTable } from '../../xcat/client';
 import { databaseEngines } from '../../xcat/layout';
-import { manifestShape, nodeRecordShape, originShape } from '../../xcat/records/shapes';
+import { manifestShape, nodeRecordShape, originShape } from '../../xcat/records/validators';
 
 // The two nodes may run different releases: add requests and fields, but change none.
 

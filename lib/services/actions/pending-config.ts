@@ -1,15 +1,15 @@
 import { withLockOrTimeout } from '../../host/lock';
-import type { SharedPath } from '../../host/storage/attachment';
+import type { SharedPath } from '../../host/storage/shared-path';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
 import { backUpConfiguration } from '../data/directories';
 import { recordConfigExists } from '../data/record';
 import { restoreServiceData } from '../data/restore';
-import { recordStarted, type StartedState, startedState, updateState } from '../running';
 import { type ServiceInstance, withChosenDhcp } from '../selection';
+import { recordStarted, type StartedState, startedState, updateState } from '../started-services';
 import { generateAndStart, isNonXcatd, type NonXcatdService, startService } from './start-service';
 import type { ServiceContext } from './with-retries';
 

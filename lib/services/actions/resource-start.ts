@@ -5,10 +5,10 @@ import { disableAtBoot } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { Failure, messageOf, type Problem } from '../../ocf/failure';
-import { openSavedState, restoreOrWarn } from '../../role-state/role-state';
-import { restoreRootKeys } from '../../role-state/root-keys';
-import { restoreHostsEntries } from '../../role-state/saved-hosts';
-import { readSavedSite, saveSite } from '../../role-state/saved-site';
+import { restoreRootKeys } from '../../saved-state/root-keys';
+import { restoreHostsEntries } from '../../saved-state/saved-hosts';
+import { readSavedSite, saveSite } from '../../saved-state/saved-site';
+import { openSavedState, restoreOrWarn } from '../../saved-state/saved-state';
 import { readSite, type SiteTable } from '../../xcat/client';
 import { catalogue, managedUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
@@ -18,14 +18,13 @@ import { watchForChanges } from '../data/save-state';
 import { storeNicsInTables } from '../dhcp/adopt-interfaces';
 import { reportEditBackups } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
-import { clearDiagnoses } from '../faults/notes';
+import { clearDiagnoses } from '../faults/diagnosis-cache';
 import { sharedFault } from '../faults/shared-fault';
 import { nfsRuns } from '../nfs/service';
 import { prepareNfs, startWithoutNfs, takeOverNfs } from '../nfs/start';
 import { restoreTimeConfig } from '../ntp/time-config';
 import { recordServices } from '../required/reports';
 import { missingAtStart, missingReason, readServiceRecord } from '../required/required-services';
-import { cachedSite, cacheSiteTable, recordStarted, type StartedState, startedState, updateState } from '../running';
 import {
   chooseServices,
   isNetworkService,
@@ -36,6 +35,14 @@ import {
   servicesForAction,
   withChosenDhcp,
 } from '../selection';
+import {
+  cachedSite,
+  cacheSiteTable,
+  recordStarted,
+  type StartedState,
+  startedState,
+  updateState,
+} from '../started-services';
 import { updateTftp } from '../tftp';
 import { ownedUnits } from '../unit-settings';
 import { installFlushHook } from '../xcatd/flush-hook';

@@ -4,22 +4,21 @@ import { stopTrigger } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { openSavedState, type SavedState } from '../../role-state/role-state';
-import { saveHostsEntries } from '../../role-state/saved-hosts';
+import { saveHostsEntries } from '../../saved-state/saved-hosts';
+import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import { dropPortRefusals } from '../../vip/packet-rules';
 import { vipState } from '../../vip/state';
-import { isStorageResponsive, usedDataSet } from '../../xcat/attached';
-import { isSetUp } from '../../xcat/records/local-set';
+import { isStorageResponsive, usedDataSet } from '../../xcat/attached-data';
+import { isSetUp } from '../../xcat/records/local-data-set';
 import { conflictingUnits, type ServiceName } from '../catalogue';
 import { stopClientTracking } from '../clients/client-tracker-unit';
 import { detachServiceData, pathsNotUsedBy, saveServiceDirectories } from '../data/directories';
-import { savedFiles, saveStateFiles } from '../data/role-files';
 import { saveTrigger } from '../data/save-state';
-import { clearDiagnoses } from '../faults/notes';
-import { keepDisabled } from '../monitor/upkeep';
+import { savedFiles, saveStateFiles } from '../data/saved-files';
+import { clearDiagnoses } from '../faults/diagnosis-cache';
+import { keepDisabled } from '../monitor/side-effects';
 import { handOverNfs, saveExportsBeforeStop } from '../nfs/stop';
 import { lastReported } from '../required/reports';
-import { forgetSite, readStartedServices, type StartedState, startedState, updateState } from '../running';
 import {
   type ServiceInstance,
   type ServiceOptions,
@@ -27,6 +26,7 @@ import {
   servicesForAction,
   servicesToStop,
 } from '../selection';
+import { forgetSite, readStartedServices, type StartedState, startedState, updateState } from '../started-services';
 import { requestsText, runningRequests } from '../xcatd/requests';
 import { runStopWithRetries, servicesRunningAgain, stopService } from './stop-service';
 import { serviceContext } from './with-retries';

@@ -9,7 +9,7 @@ import type { ActionContext } from '../../ocf/agent';
 import { Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { messageOf, type Problem } from '../../ocf/failure';
-import { openSavedState, type SavedState } from '../../role-state/role-state';
+import { openSavedState, type SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, sendHealthRequest } from '../catalogue';
 import { makednsMark } from '../dns/main-files';
@@ -22,11 +22,11 @@ import {
   readConfiguration,
   zoneError,
 } from '../faults/configuration';
-import { type CachedDiagnosis, diagnosesOf } from '../faults/notes';
+import { type CachedDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { clearFailedStarts, rejectedZone } from '../faults/shared-fault';
 import { portProblem } from '../monitor/processes';
-import { latestSite, readStartedServices, startedState } from '../running';
 import type { ServiceInstance } from '../selection';
+import { latestSite, readStartedServices, startedState } from '../started-services';
 
 // Looks at the configuration of a service that works: a good one is saved for a takeover, and a bad edit is reported before a start
 // meets it.

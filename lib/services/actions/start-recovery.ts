@@ -3,7 +3,7 @@ import { bootId } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf, succeeds } from '../../ocf/failure';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue } from '../catalogue';
 import { runOnStorage } from '../data/directories';
@@ -16,7 +16,7 @@ import {
   saveEditBackups,
 } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
-import { cacheDiagnosis } from '../faults/notes';
+import { cacheDiagnosis } from '../faults/diagnosis-cache';
 import {
   failedNodes,
   failureOnAllNodes,
@@ -24,8 +24,8 @@ import {
   recordFailedStart,
   sharedFault,
 } from '../faults/shared-fault';
-import { recordStarted } from '../running';
 import type { ServiceInstance } from '../selection';
+import { recordStarted } from '../started-services';
 import { type NonXcatdService, startService } from './start-service';
 import type { ServiceContext } from './with-retries';
 

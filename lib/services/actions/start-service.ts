@@ -6,7 +6,7 @@ import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { startedBeforeAttach } from '../../xcat/attached';
+import { startedBeforeAttach } from '../../xcat/attached-data';
 import { runMakeCommand, type SiteTable } from '../../xcat/client';
 import { catalogue, conflictingUnits, isClusterManaged, type ServiceName, sendHealthRequest } from '../catalogue';
 import { portProblem } from '../monitor/processes';

@@ -1,14 +1,14 @@
 import { isSuspended, killProcess } from '../../host/programs/processes';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { killUnit, notStoppedUnits, stopUnit } from '../../host/programs/units';
-import { clearStall, hasStalled } from '../../host/standstill';
+import { clearStall, hasStalled } from '../../host/stall';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { attempt, Failure, messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { xcatdUnit } from '../../xcat/layout';
-import { localSetId } from '../../xcat/records/local-set';
+import { localSetId } from '../../xcat/records/local-data-set';
 import { catalogue } from '../catalogue';
 import type { ServiceInstance } from '../selection';
 import { idleExitingXcatdPids, xcatdConsoleRequests, xcatdProcesses } from '../xcatd/service';

@@ -1,7 +1,7 @@
 import { ifValid } from '../../host/files/json';
 import { identityOf, isAlive, type ProcessIdentity } from '../../host/programs/processes';
 import { dropState, loadState, storeState } from '../../host/run-state';
-import { hasStalled } from '../../host/standstill';
+import { hasStalled } from '../../host/stall';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, messageOf } from '../../ocf/failure';

@@ -2,8 +2,8 @@ import { hasUnitFile } from '../../host/programs/unit-files';
 import { startUnit, stopUnit } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
-import { startedState } from '../running';
 import { isNetworkService, type RequestedServices } from '../selection';
+import { startedState } from '../started-services';
 
 // xcatha-clients.service (client-tracker.ts) runs with the network services. The management node works without it, so its failure never
 // fails an action.

@@ -14,8 +14,8 @@ import { messageOf, succeeds } from '../../ocf/failure';
 import { publishRecord } from '../../pacemaker/attribute-records';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
-import { savedStateDirectory } from '../../role-state/role-state';
-import { usedDataSet } from '../../xcat/attached';
+import { savedStateDirectory } from '../../saved-state/saved-state';
+import { usedDataSet } from '../../xcat/attached-data';
 import { nfsChangeSaver } from '../nfs/saved-clients';
 import { noRequests, publishRequests, runningRequests } from '../xcatd/requests';
 

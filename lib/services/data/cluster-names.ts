@@ -9,7 +9,7 @@ import type { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
 import { primitives, valuesOf } from '../../pacemaker/cib';
 import { corosyncConf } from '../../pacemaker/corosync';
-import { readHostsFile, readHostsWhenIdle } from '../../role-state/hosts-entries';
+import { readHostsFile, readHostsWhenIdle } from '../../saved-state/hosts-entries';
 import { nameSettingsOf, vipState, virtualAddressesHere } from '../../vip/state';
 
 // A pair needs entries in /etc/hosts that a single host does not, so whatever regenerates the file does not know them. makedns, for one,

@@ -4,20 +4,20 @@ import { type Accounts, localAccounts } from '../../host/accounts';
 import { writeFileWithDirs } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
-import { attachPath } from '../../host/storage/attaching';
-import { attachmentState, type SharedPath } from '../../host/storage/attachment';
-import { copyToShared } from '../../host/storage/copy-in';
+import { attachPath } from '../../host/storage/attach-detach';
+import { copyToShared } from '../../host/storage/copy-to-shared';
+import { attachmentState, type SharedPath } from '../../host/storage/shared-path';
 import { Failure } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf } from '../../xcat/layout';
 import { replaceServersInText } from '../../xcat/references/replace-servers';
 import { catalogue, type ServiceName } from '../catalogue';
 import { localInterfaces, renamedRecord, renamingFor, withRenamedInterfaces } from '../dhcp/interface-names';
-import { recordServicePaths } from '../running';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
 import type { ServiceData } from '../service';
+import { recordServicePaths } from '../started-services';
 import { filterBySourceType, runOnStorage, serviceAttachments } from './directories';
 import {
   discoveryFiles,

@@ -3,15 +3,15 @@ import { run, runOk } from '../../host/programs/run';
 import { startTrigger } from '../../host/programs/units';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf, succeeds } from '../../ocf/failure';
-import { openSavedState } from '../../role-state/role-state';
+import { openSavedState } from '../../saved-state/saved-state';
 import { flushSharedData } from '../../shared-data/flush';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
 import { unsharedBindConfig } from '../dns/named';
-import { readStartedServices, type StartedState, startedState } from '../running';
 import { serviceNamesOf } from '../selection';
+import { readStartedServices, type StartedState, startedState } from '../started-services';
 import { restoreClusterHostLines, restoreVirtualNames } from './cluster-names';
-import { saveStateFiles } from './role-files';
+import { saveStateFiles } from './saved-files';
 
 /** Calls `saveChanges` whenever a file has changed that belongs to the saved state. */
 export const saveTrigger = 'xcatha-carry.path';

@@ -1,11 +1,11 @@
 import { readHosts } from '../../host/names/hosts-file';
 import type { ActionContext } from '../../ocf/agent';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import { readTable } from '../../xcat/client';
 import { resolvedNames } from '../../xcat/references/addressing';
 import { applyChanges } from '../../xcat/references/change';
 import { hasPerHostEntries, wrongInterfaces } from './attributes';
-import { activeNodeNics } from './placement';
+import { activeNodeNics } from './node-interfaces';
 
 /**
  * Enters the nodes' interface names in xCAT's tables, at a start or for a joining host. If the nodes have the same names, the tables are

@@ -13,7 +13,7 @@ import {
   wantedDhcpInterfaces,
   wantedDnsInterfaces,
 } from './interfaces';
-import type { NodeNics } from './placement';
+import type { NodeNics } from './node-interfaces';
 
 // The attributes from which xCAT derives an interface or a gateway of the management node.
 

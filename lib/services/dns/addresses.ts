@@ -17,7 +17,7 @@ import { virtualAddressesHere } from '../../vip/state';
 import type { SiteTable } from '../../xcat/client';
 import { checkNewConfig } from '../data/checkers';
 import { parseInterfaceEntries } from '../dhcp/interfaces';
-import { startedState } from '../running';
+import { startedState } from '../started-services';
 import { missingListeners, repeatedListeners, sourceOptions } from './listen-on';
 import { networkOf, readNamedConf } from './named-conf';
 

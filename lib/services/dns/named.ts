@@ -5,11 +5,11 @@ import { run } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
 import { type Deadline, pollUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { currentAttachments } from '../../xcat/attached';
+import { currentAttachments } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import { firstExistingConfig, hookCommand, type Service, unitFields } from '../service';
 import { makednsMark, namedConfigurations } from './main-files';
-import type { ZoneAnswer } from './own-zone';
+import type { ZoneAnswer } from './zone-query';
 
 const configurations = namedConfigurations({});
 /** Red Hat's manual tells sites to add their zones to the second file. */
@@ -80,7 +80,7 @@ async function answerProblem(
   { master, domain = 'localhost' }: SiteTable,
   deadline: Deadline,
 ): Promise<Failure | undefined> {
-  const { askForZone } = await import('./own-zone.js');
+  const { askForZone } = await import('./zone-query.js');
   const settling = deadline.within(settlingMs);
   // On a slow host, loading the zones takes longer.
   const isLoading = () => named.units().some((unit) => unitProcesses(unit).some((pid) => anyThreadIs(pid, 'R')));

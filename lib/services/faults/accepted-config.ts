@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { ifValid } from '../../host/files/json';
 import { withLockOrTimeout } from '../../host/lock';
 import { bootId } from '../../host/run-state';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
 import { newArchiveDirectory, runOnStorage } from '../data/directories';
@@ -18,7 +18,7 @@ import {
 } from '../dhcp/interface-names';
 import type { ServiceInstance } from '../selection';
 import type { Configuration, FileTexts } from './configuration';
-import { cacheDiagnosis, diagnosesOf } from './notes';
+import { cacheDiagnosis, diagnosesOf } from './diagnosis-cache';
 
 /** The copy, in the saved state, of the last configuration that a service has accepted. */
 export interface AcceptedConfig extends ConfiguredInterfaces, Pick<Configuration, 'files' | 'digest'> {

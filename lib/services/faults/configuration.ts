@@ -10,19 +10,19 @@ import { errorLine } from '../../host/programs/error-line';
 import { findProcesses } from '../../host/programs/processes';
 import { run } from '../../host/programs/run';
 import { selfCommand } from '../../host/programs/self';
-import { detachedPaths } from '../../host/storage/attachment';
+import { detachedPaths } from '../../host/storage/shared-path';
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { attempt, type Problem } from '../../ocf/failure';
-import { currentAttachments, usedDataSet } from '../../xcat/attached';
+import { currentAttachments, usedDataSet } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName } from '../catalogue';
 import { checkConfiguration, type ServerFile } from '../data/checkers';
 import { absoluteName, readNamedConf, zoneIncludes, zonesIn } from '../dns/named-conf';
-import { startedState } from '../running';
 import type { ServiceInstance } from '../selection';
 import { isGeneratedByXcat } from '../service';
-import type { CachedDiagnosis } from './notes';
+import { startedState } from '../started-services';
+import type { CachedDiagnosis } from './diagnosis-cache';
 
 /** The texts of files by path. */
 export type FileTexts = Readonly<Record<string, string>>;

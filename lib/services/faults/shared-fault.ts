@@ -5,7 +5,7 @@ import { isBelow } from '../../host/files/paths';
 import { lastRunText } from '../../host/programs/unit-log';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { Failure, type Problem } from '../../ocf/failure';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import type { ServiceName } from '../catalogue';
 import { checkRewrite } from '../data/checkers';

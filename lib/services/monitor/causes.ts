@@ -6,18 +6,18 @@ import { unitActivity } from '../../host/programs/units';
 import type { ActionContext } from '../../ocf/agent';
 import type { Deadline } from '../../ocf/deadline';
 import type { Problem } from '../../ocf/failure';
-import { openSavedState } from '../../role-state/role-state';
+import { openSavedState } from '../../saved-state/saved-state';
 import { xcatdUnit } from '../../xcat/layout';
 import { catalogue, type ServiceName, unitsOf } from '../catalogue';
 import { isBeingConfigured } from '../faults/configuration';
-import { cacheDiagnosis, diagnosesOf } from '../faults/notes';
+import { cacheDiagnosis, diagnosesOf } from '../faults/diagnosis-cache';
 import { sharedFault } from '../faults/shared-fault';
-import type { StartedState } from '../running';
 import type { ServiceInstance } from '../selection';
+import type { StartedState } from '../started-services';
 import { xcatdProcesses } from '../xcatd/service';
 import { hasKnownCause, problemOf } from './diagnosis';
 import { type Observation, serviceProblem } from './processes';
-import { refreshSiteSettings } from './upkeep';
+import { refreshSiteSettings } from './side-effects';
 
 // Gathers the facts that may explain a service's problem.
 

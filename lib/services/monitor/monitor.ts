@@ -4,10 +4,10 @@ import type { ActionContext, Outcome } from '../../ocf/agent';
 import { raceTimeout } from '../../ocf/deadline';
 import { exitReasons } from '../../ocf/exit-reasons';
 import { attempt } from '../../ocf/failure';
-import { hasPendingStorageRequest } from '../../xcat/attached';
+import { hasPendingStorageRequest } from '../../xcat/attached-data';
 import type { ServiceName } from '../catalogue';
-import { cacheDiagnosis, diagnosesOf, isSameReasonAsBefore } from '../faults/notes';
-import { recordStarted } from '../running';
+import { cacheDiagnosis, diagnosesOf, isSameReasonAsBefore } from '../faults/diagnosis-cache';
+import { recordStarted } from '../started-services';
 import { diagnoseService, hasKnownCause, outcomeOf, problemOf, type ResourceFacts } from './diagnosis';
 import {
   evaluationMs,
@@ -18,7 +18,7 @@ import {
   shouldGiveUp,
 } from './processes';
 
-// A monitor observes here, decides in diagnosis.ts, and acts in upkeep.ts. While all is well, depth 0 reads only /proc and /run.
+// A monitor observes here, decides in diagnosis.ts, and acts in side-effects.ts. While all is well, depth 0 reads only /proc and /run.
 
 const skipped = { request: 'skipped' } as const;
 
@@ -29,11 +29,11 @@ function ifInTime<T>(work: Promise<T>, otherwise: T, { deadline }: ActionContext
 
 export async function monitorServices(watch: Monitored, context: ActionContext): Promise<Outcome> {
   const { instance, depth } = context;
-  if (depth >= 10) await (await import('./upkeep.js')).startRepairedServices(watch.expected(), context);
+  if (depth >= 10) await (await import('./side-effects.js')).startRepairedServices(watch.expected(), context);
   const seen = await observe(watch, context);
   for (const observation of seen) remember(observation, context);
   if (depth >= 10 || seen.some(shouldGiveUp))
-    await ifInTime((await import('./upkeep.js')).applyRepairs(seen, watch, context), undefined, context);
+    await ifInTime((await import('./side-effects.js')).applyRepairs(seen, watch, context), undefined, context);
   const isHealthy = !seen.some(diagnoseService);
   const outcome = outcomeOf(seen, await resourceFacts(watch, isHealthy, context));
   return { ...outcome, isLogged: isSameReasonAsBefore(instance, depth, outcome.reason) };
@@ -102,7 +102,7 @@ async function resourceFacts(watch: Monitored, isHealthy: boolean, context: Acti
       missing.length > 0 ? [(await import('../required/required-services.js')).missingReason(missing, instance)] : [],
     elsewhere:
       depth >= 10 && isHealthy
-        ? await (await import('../xcatd/answers.js')).xcatdOnOtherNodeNotice(node, known, deadline)
+        ? await (await import('../xcatd/health-check.js')).xcatdOnOtherNodeNotice(node, known, deadline)
         : [],
     unreadable: depth >= 10 && isHealthy ? await closedPaths(known, context) : [],
     replaced: [...replaced, ...services.flatMap(({ name }) => notes[name]?.replaced?.message ?? [])],

@@ -6,8 +6,8 @@ import type { SiteTable } from '../../xcat/client';
 import { catalogue, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer } from '../consoles';
 import type { ConfigReview } from '../faults/configuration';
-import { isStarting, latestSite, type StartedState } from '../running';
 import { type RequestedServices, type ServiceInstance, serviceNamesOf } from '../selection';
+import { isStarting, latestSite, type StartedState } from '../started-services';
 import { portOwnerText, xcatdIsUp } from '../xcatd/service';
 import { diagnoseService, type ServiceFacts } from './diagnosis';
 

@@ -1,4 +1,4 @@
-import { clearStall } from '../../host/standstill';
+import { clearStall } from '../../host/stall';
 import { sharedStorage } from '../../host/storage/storage';
 import type { ActionContext } from '../../ocf/agent';
 import { type Deadline, raceTimeout } from '../../ocf/deadline';
@@ -8,7 +8,7 @@ import { configurationDirectory } from '../../xcat/layout';
 import { reviewConfiguration } from '../actions/review-config';
 import { type ServiceName, sendHealthRequest } from '../catalogue';
 import { type ServiceInstance, serviceNamesOf } from '../selection';
-import { askXcatd } from '../xcatd/answers';
+import { askXcatd } from '../xcatd/health-check';
 import { problemOf } from './diagnosis';
 import { evaluationMs, type Monitored, type MonitoredState, type Observation } from './processes';
 

@@ -4,9 +4,9 @@ import { dropState, loadState, storeState } from '../../host/run-state';
 import type { ActionContext } from '../../ocf/agent';
 import { messageOf } from '../../ocf/failure';
 import { virtualAddressesHere } from '../../vip/state';
-import { isSetUp } from '../../xcat/records/local-set';
-import { startedState, updateState } from '../running';
+import { isSetUp } from '../../xcat/records/local-data-set';
 import { isNetworkService } from '../selection';
+import { startedState, updateState } from '../started-services';
 import { xcatUsesNfs } from './service';
 
 // Drops NFS traffic to a virtual address while the address is on a node that does not export the shared data, so that clients wait instead

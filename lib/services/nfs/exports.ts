@@ -4,7 +4,7 @@ import { exportFiles, exportLines, exportsFile, parseExports } from '../../host/
 import { ifValid } from '../../host/files/json';
 import { isBelow } from '../../host/files/paths';
 import { editLatin1File, readLatin1File } from '../../host/names/text-block';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import { allSharedPaths, editedExports, exportsCommentMarker } from './service';
 
 // The export lines of shared paths follow the management node. On the active node they are in the files where xCAT and the administrator

@@ -6,8 +6,8 @@ import { withLockOrTimeout } from '../../host/lock';
 import { type ClientRecord, clientRecordsFile, readClientRecords } from '../../host/nfs/client-records';
 import { isInGracePeriod, lockHolders, lockHoldersDirectory } from '../../host/nfs/lock-holders';
 import { Deadline } from '../../ocf/deadline';
-import { openSavedState, type SavedState } from '../../role-state/role-state';
-import { startedState } from '../running';
+import { openSavedState, type SavedState } from '../../saved-state/saved-state';
+import { startedState } from '../started-services';
 import { saveExports } from './exports';
 import { sharedExports } from './service';
 

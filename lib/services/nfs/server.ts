@@ -8,7 +8,7 @@ import { stopUnit } from '../../host/programs/units';
 import { sharedStorage } from '../../host/storage/storage';
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { attachedDataSets } from '../../xcat/attached';
+import { attachedDataSets } from '../../xcat/attached-data';
 import type { NfsClients } from './saved-clients';
 import { nfsRuns } from './service';
 

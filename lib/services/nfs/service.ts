@@ -6,7 +6,7 @@ import { isSingleNodeFileSystem, localOnlyFs, mountOf, readMounts } from '../../
 import { sharedStorage } from '../../host/storage/storage';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { attachedDataSets, attachedPathsAndSources, pathAliases, usedDataSet } from '../../xcat/attached';
+import { attachedDataSets, attachedPathsAndSources, pathAliases, usedDataSet } from '../../xcat/attached-data';
 import { standardPaths } from '../../xcat/layout';
 import { type Service, unitFields } from '../service';
 

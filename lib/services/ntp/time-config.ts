@@ -13,7 +13,7 @@ import { dropState, loadState, storeState } from '../../host/run-state';
 import type { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import type { Log } from '../../ocf/log';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import { ntp } from './service';
 
 // makentp configures the time service of the node that it runs on, and only that configuration lets compute nodes query the time. It

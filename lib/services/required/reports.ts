@@ -6,11 +6,11 @@ import { messageOf, succeeds } from '../../ocf/failure';
 import { wordsOf } from '../../ocf/parameters';
 import { pacemakerRuns } from '../../pacemaker/installation';
 import { type Attribute, attributeOf, nodeAttributes, noValue, setAttribute } from '../../pacemaker/node-attributes';
-import { openSavedState } from '../../role-state/role-state';
+import { openSavedState } from '../../saved-state/saved-state';
 import { catalogue, needsOwnPackage, serviceNames } from '../catalogue';
 import { programOf } from '../packages';
-import type { StartedState } from '../running';
 import type { RequestedServices, RequiredService } from '../selection';
+import type { StartedState } from '../started-services';
 import { installedServices, writeServiceRecord } from './required-services';
 
 // Nodes report their services to each other in private node attributes, because the other node may not have the shared directory mounted.

@@ -1,5 +1,5 @@
 import { ifValid } from '../../host/files/json';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import type { SiteTable } from '../../xcat/client';
 import { catalogue, needsOwnPackage, type ServiceName, serviceNames, unitsOf } from '../catalogue';
 import { isConsoleServer, savedConsoleServer } from '../consoles';

@@ -1,10 +1,10 @@
-import { fields, number } from '../../host/files/shape';
+import { fields, number } from '../../host/files/validator';
 import { run } from '../../host/programs/run';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { readRecords } from '../../pacemaker/attribute-records';
 import { nodeAttributes } from '../../pacemaker/node-attributes';
-import type { SavedState } from '../../role-state/role-state';
+import type { SavedState } from '../../saved-state/saved-state';
 import { certificateIn, isValidAt, type Period, periodOf, tlsFiles } from '../../xcat/certificates';
 import { readTableFile, type SiteTable } from '../../xcat/client';
 import { policyDenialCause } from './policy';

@@ -1,6 +1,6 @@
 import { databaseFor } from '../../database/engines';
 import type { OriginalServerState } from '../../database/provision';
-import { provisionerFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisioners';
 import { readLocalFile } from '../../host/files/local-file';
 import { stopUnit } from '../../host/programs/units';
 import { databaseContext, startXcatd, stopXcatd } from '../../local-services';

@@ -14,15 +14,15 @@ import { remedy, undoRun } from '../../findings/remedy';
 import { type Cluster, queryCluster } from '../../inspection/facts/cluster';
 import { configuredSettings } from '../../inspection/facts/settings';
 import { storageFacts } from '../../inspection/facts/shared-directory';
-import { nodeRunningGroup } from '../../inspection/rules/admission';
+import { nodeRunningGroup } from '../../inspection/rules/prerequisites';
 import { Journal } from '../../journal/journal';
 import { Deadline } from '../../ocf/deadline';
 import type { Log } from '../../ocf/log';
 import type { Options } from '../../options';
 import { OwnerLease } from '../../runner/owner-lease';
 import { Refusal } from '../../runner/refusal';
-import { dataSetOfResource } from '../../xcat/attached';
-import { localSetId } from '../../xcat/records/local-set';
+import { dataSetOfResource } from '../../xcat/attached-data';
+import { localSetId } from '../../xcat/records/local-data-set';
 
 const lookMs = 60_000;
 

@@ -8,24 +8,24 @@ import { addAddress, type NicAddress, nicAddresses } from '../../host/network/ad
 import { sameIp } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
 import { clusterManagedUnits, releaseUnits } from '../../host/programs/owned-units';
-import { attachmentState, originalPath } from '../../host/storage/attachment';
 import { processesToBeKilled } from '../../host/storage/disk-holders';
-import { localDatabaseEngine } from '../../inspection/facts/own-xcat';
+import { attachmentState, originalPath } from '../../host/storage/shared-path';
+import { localDatabaseEngine } from '../../inspection/facts/local-xcat';
 import { killedProcessesText } from '../../inspection/rules/data';
 import { networkServices, restartTftp, startXcatd, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
-import { hostsRecord } from '../../role-state/hosts-entries';
-import { originalKeysRecord } from '../../role-state/root-keys';
 import { isActiveHere, needsActivation, waitsForOtherNodes } from '../../runner/membership';
 import { type RemovalContext, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { hostsRecord } from '../../saved-state/hosts-entries';
+import { originalKeysRecord } from '../../saved-state/root-keys';
 import { ownerIdOf, releaseOwnership } from '../../shared-data/owner';
-import { mergeIntoShared } from '../../transfer/switch/covered';
+import { mergeIntoShared } from '../../transfer/switch/hidden-writes';
 import { requireNoWriters, writerWaitMs } from '../../transfer/switch/writers';
-import { currentAttachments } from '../../xcat/attached';
+import { currentAttachments } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
 import { manifestOf } from './data';
-import { awaitSharedWriters, writersIn } from './late-files';
+import { awaitSharedWriters, writersIn } from './merge-writes';
 import { groupOptionsOf } from './register';
 
 /**

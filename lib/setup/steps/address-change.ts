@@ -1,11 +1,11 @@
 import { runAgent } from '../../cluster/change/agent-run';
 import { extraVipParameters, setMainAddress, withGroupPinnedTo } from '../../cluster/change/main-address';
-import { addressResourceId } from '../../cluster/configuration/followers';
+import { addressResourceId } from '../../cluster/configuration/colocated';
 import { groupId } from '../../cluster/configuration/model';
-import { registeredExtraVips } from '../../cluster/state/followers';
+import { registeredExtraVips } from '../../cluster/state/colocated';
 import { retireCommand } from '../../cluster/state/retired';
-import { readClusterStatus } from '../../cluster/state/situation';
-import { provisionerFor } from '../../database/provisions';
+import { readClusterStatus } from '../../cluster/state/status';
+import { provisionerFor } from '../../database/provisioners';
 import { extraVipDefinition } from '../../features/extra-vips/resources';
 import { stopExtraVips } from '../../features/extra-vips/steps';
 import {
@@ -39,19 +39,19 @@ import {
   readdressProblems,
   runningConfigurations,
 } from '../../readdressing/service-files';
-import { savedStateIn } from '../../role-state/role-state';
-import { readSavedSite, saveSite } from '../../role-state/saved-site';
 import { isActiveHere } from '../../runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
+import { readSavedSite, saveSite } from '../../saved-state/saved-site';
+import { savedStateIn } from '../../saved-state/saved-state';
 import { reloadConserverIfChanged } from '../../services/consoles';
 import { readdressedConserver } from '../../services/data/console-conf';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import { readNamedConf } from '../../services/dns/named-conf';
 import { labelOf, moveOwnRecords } from '../../services/dns/own-records';
-import { cacheSiteTable } from '../../services/running';
 import { installedSshFiles, installSsh, savedHostKeys, sshFiles } from '../../services/ssh';
+import { cacheSiteTable } from '../../services/started-services';
 import { virtualAddressesHere } from '../../vip/state';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { cfglocFile, parseCfgloc, withHost } from '../../xcat/cfgloc';
 import { readSite, readTable, type SiteTable } from '../../xcat/client';
 import { readFileTables } from '../../xcat/files/table-files';

@@ -5,7 +5,7 @@ import { isBelow } from '../../host/files/paths';
 import { nicAddresses } from '../../host/network/addresses';
 import { releaseUnits } from '../../host/programs/owned-units';
 import { readAddressing, readPairNetwork } from '../../inspection/facts/host-addresses';
-import { readLocalTable } from '../../inspection/facts/own-xcat';
+import { readLocalTable } from '../../inspection/facts/local-xcat';
 import { startXcatd } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
@@ -30,9 +30,9 @@ import {
   StepPlan,
 } from '../../runner/step';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../services/dhcp/attributes';
-import { forwardsPackets, readNodeNics } from '../../services/dhcp/placement';
+import { forwardsPackets, readNodeNics } from '../../services/dhcp/node-interfaces';
 import { excludeFromRollback } from '../../transfer/switch/listing';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { cfglocFile } from '../../xcat/cfgloc';
 import { readTable, siteOf } from '../../xcat/client';
 import { type Addressing, mainAddressReplacements, singleHostAddressing } from '../../xcat/references/addressing';

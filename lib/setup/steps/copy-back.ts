@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { registeredUnits } from '../../cluster/state/followers';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { listText } from '../../findings/finding';
 import { reopenLogs } from '../../host/programs/loggers';
-import { attachmentState, type SharedPath } from '../../host/storage/attachment';
+import { attachmentState, type SharedPath } from '../../host/storage/shared-path';
 import { pseudoMountsBelow } from '../../host/storage/submounts';
 import { readCopyProgress, savedProgress, writeCopyProgress } from '../../journal/removal-progress';
 import { Deadline } from '../../ocf/deadline';
@@ -31,11 +31,11 @@ import {
   updateInPlace,
 } from '../../transfer/local-copy';
 import { localSpaceProblem, outageEstimateText, sizeText, totalSize } from '../../transfer/space';
-import { recordLocalListing } from '../../transfer/switch/covered';
+import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { forgetListings, hasListing, unmergedFilesText } from '../../xcat/records/listings';
-import { isMerged, pathsToCheckForWriters, writersIn } from './late-files';
+import { isMerged, pathsToCheckForWriters, writersIn } from './merge-writes';
 
 const smallMs = 15_000;
 /** How long a removal stops the services, apart from the last pass of the copy. */

@@ -8,18 +8,18 @@ import { resolveLinks } from '../../host/files/atomic-file';
 import { pauseLoggers, resumeLoggers } from '../../host/programs/loggers';
 import { run, runOk } from '../../host/programs/run';
 import { unitProcesses } from '../../host/programs/unit-processes';
+import { fileTreeAt } from '../../host/storage/local-tree';
+import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
 import {
   type AttachMode,
   attachmentState,
   detachedPaths,
   originalPath,
   type SharedPath,
-} from '../../host/storage/attachment';
-import { fileTreeAt } from '../../host/storage/local-tree';
-import { fileSystemAdvice, fileSystemProblem } from '../../host/storage/mounts';
+} from '../../host/storage/shared-path';
 import { whyPathCannotBeShared } from '../../inspection/facts/local-path';
+import { inventoryText, localSite } from '../../inspection/facts/local-xcat';
 import { findOwnersCommand, parseOwners } from '../../inspection/facts/node-differences';
-import { inventoryText, localSite } from '../../inspection/facts/own-xcat';
 import {
   networkServices,
   runningServices,
@@ -30,9 +30,9 @@ import {
 } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { Failure, messageOf } from '../../ocf/failure';
-import { savedStateDirectory } from '../../role-state/role-state';
 import { waitsForOtherNodes } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { savedStateDirectory } from '../../saved-state/saved-state';
 import { unitsOf } from '../../services/catalogue';
 import { sharedServiceDirectories } from '../../services/data/directories';
 import { siteConfigurations } from '../../services/data/site-configuration';
@@ -58,16 +58,16 @@ import {
   stagedCopy,
 } from '../../transfer/copy';
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
-import { recordLocalListing } from '../../transfer/switch/covered';
+import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { excludeFromRollback, recordListing } from '../../transfer/switch/listing';
 import { requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
 import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
+import { type DataSetOrigin, dataSetOriginFile } from '../../xcat/records/data-set-origin';
 import { forgetListings } from '../../xcat/records/listings';
 import { type Manifest, manifestFile, removedManifestFile } from '../../xcat/records/manifest';
-import { type DataSetOrigin, dataSetOriginFile } from '../../xcat/records/origin';
 import { stopTestedServer, testStoppedServer } from '../database-preflight';
-import { mergedPaths, mergeToLocal, pathsToCheckForWriters, writersIn } from './late-files';
+import { mergedPaths, mergeToLocal, pathsToCheckForWriters, writersIn } from './merge-writes';
 
 const smallMs = 15_000;
 /** How long the set-up stops xcatd, apart from the last pass of the copy, and the network services. */

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import type { OriginalServerState, ServerProvisioner, WantedDatabase } from '../../database/provision';
-import { provisionerFor } from '../../database/provisions';
+import { provisionerFor } from '../../database/provisioners';
 import { readTables } from '../../database/sqlite-migration';
 import { removeTemporaryFile, replaceFile, writeDurably } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';

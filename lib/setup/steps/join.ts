@@ -14,7 +14,7 @@ import { askActiveNode } from '../../runner/relay/active-node';
 import { type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
 import { removeRecord } from '../../transfer/copy';
 import { leaveSharedDirectory } from '../../transfer/leaving';
-import { localSetId, writeLocalSetId } from '../../xcat/records/local-set';
+import { localSetId, writeLocalSetId } from '../../xcat/records/local-data-set';
 import { type NodeRecord, nodeRecordFile } from '../../xcat/records/node-record';
 import { pendingSetupId } from '../compat/pending-options';
 import { putNodeRecord } from '../node-records';

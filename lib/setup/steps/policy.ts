@@ -1,12 +1,12 @@
 import { staticHostname } from '../../host/names/static-hostname';
 import { tableInterfaces } from '../../inspection/facts/node-differences';
 import { Deadline } from '../../ocf/deadline';
-import { savedStateIn } from '../../role-state/role-state';
 import { isActiveHere } from '../../runner/membership';
 import { type SetupContext, type Step, StepPlan } from '../../runner/step';
-import { savedFiles } from '../../services/data/role-files';
+import { savedStateIn } from '../../saved-state/saved-state';
+import { savedFiles } from '../../services/data/saved-files';
 import { readSite, readTable } from '../../xcat/client';
-import { dataSetOriginFile } from '../../xcat/records/origin';
+import { dataSetOriginFile } from '../../xcat/records/data-set-origin';
 import { addTrustRule, missingTrustRules, untrustedNames } from '../../xcat/tables';
 
 const limitMs = 120_000;

@@ -8,11 +8,11 @@ import { pinStorage, storageRunningHere } from '../../cluster/change/storage-pin
 import { foreignResourcesProblem, ownedObjects, unregister } from '../../cluster/change/unregister';
 import type { GroupOptions } from '../../cluster/configuration/resources';
 import { requestedDevices } from '../../cluster/fencing/request';
-import { registeredUnits } from '../../cluster/state/followers';
+import { registeredUnits } from '../../cluster/state/colocated';
 import { registeredParameters } from '../../cluster/state/group';
 import { failCounts } from '../../cluster/state/history';
 import { allOwnPrimitiveIds, bannedByProbe } from '../../cluster/state/probes';
-import { readClusterStatus } from '../../cluster/state/situation';
+import { readClusterStatus } from '../../cluster/state/status';
 import { features } from '../../features/features';
 import { withLocalState } from '../../features/units/resources';
 import { messageFor } from '../../findings/finding';
@@ -24,9 +24,9 @@ import { queryCib, runToolOk, waitForIdleCluster } from '../../pacemaker/access'
 import type { Cib } from '../../pacemaker/cib';
 import { allowedNodes, isNewHost, mayRunNowhere, outdatedNodesText, waitsForOtherNodes } from '../../runner/membership';
 import { type RemovalStep, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
-import { configuredServices } from '../../services/required/role-services';
+import { configuredServices } from '../../services/required/managed-services';
 import { addToManifest } from '../../xcat/records/manifest';
-import { mergeLocalWrites } from './late-files';
+import { mergeLocalWrites } from './merge-writes';
 
 const limitMs = 180_000;
 
@@ -41,7 +41,7 @@ const drafts = new WeakMap<SetupContext, RegistrationPlan>();
 
 /**
  * The first node registers the group, banned from the nodes that are not set up. Each further node lifts its ban. Either is one atomic
- * change of the cluster's configuration, which is not rolled back: the management node may run on this node at once (lib/runner/used-data.ts).
+ * change of the cluster's configuration, which is not rolled back: the management node may run on this node at once (lib/runner/rollback-safety.ts).
  */
 export const register: Step<{ readonly admitsNode: true }> = {
   id: 'register',

@@ -4,10 +4,10 @@ import { sampleText } from '../../findings/finding';
 import { resolveLinks } from '../../host/files/atomic-file';
 import { type ConfigFiles, writeConfigFiles } from '../../host/files/config-files';
 import { isBelow, unusedPath } from '../../host/files/paths';
-import type { SharedPath } from '../../host/storage/attachment';
-import { copyToShared } from '../../host/storage/copy-in';
+import { copyToShared } from '../../host/storage/copy-to-shared';
+import type { SharedPath } from '../../host/storage/shared-path';
 import { readAddressing } from '../../inspection/facts/host-addresses';
-import { localSite } from '../../inspection/facts/own-xcat';
+import { localSite } from '../../inspection/facts/local-xcat';
 import { dnsLoopWarnings } from '../../inspection/facts/resolving';
 import { stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
@@ -18,10 +18,10 @@ import {
   readdressProblems,
   runningConfigurations,
 } from '../../readdressing/service-files';
-import { savedStateIn } from '../../role-state/role-state';
-import { readSavedSite } from '../../role-state/saved-site';
 import { isActiveHere, needsActivation } from '../../runner/membership';
 import { plannedAddresses, type SetupContext, type Step, StepPlan, type StepRun } from '../../runner/step';
+import { readSavedSite } from '../../saved-state/saved-site';
+import { savedStateIn } from '../../saved-state/saved-state';
 import { catalogue } from '../../services/catalogue';
 import { type ConsoleServer, isConsoleServer, saveConsoleServer } from '../../services/consoles';
 import { backUpConfiguration, serviceAttachments } from '../../services/data/directories';
@@ -33,7 +33,7 @@ import { dnsCorrections } from '../../services/dns/addresses';
 import { recordsNamingHosts } from '../../services/dns/host-records';
 import type { ServiceInstance } from '../../services/selection';
 import { existsOnStorage, makeParents, moveTree, removeEmptyParents, removeRecord } from '../../transfer/copy';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import type { SiteTable } from '../../xcat/client';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
 import type { DataUndo } from './data';

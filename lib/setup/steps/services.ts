@@ -30,16 +30,14 @@ import {
   startUnit,
   stopUnit,
 } from '../../host/programs/units';
-import { activatorFacts } from '../../inspection/facts/unit-starters';
-import { managedActivatorFindings } from '../../inspection/rules/unit-starters';
+import { activatorFacts } from '../../inspection/facts/unit-activators';
+import { managedActivatorFindings } from '../../inspection/rules/unit-activators';
 import { savedProgress } from '../../journal/removal-progress';
 import { bootUnits, runningServices, stoppedHostUnits, stopServices } from '../../local-services';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type Log, noLog } from '../../ocf/log';
 import { hostMentionLines, runningConfigurations } from '../../readdressing/service-files';
-import { savedStateIn } from '../../role-state/role-state';
-import { readSavedSite } from '../../role-state/saved-site';
 import { isActiveHere, isSuperseded, needsActivation } from '../../runner/membership';
 import {
   type RemovalContext,
@@ -49,11 +47,13 @@ import {
   type StepIo,
   StepPlan,
 } from '../../runner/step';
+import { readSavedSite } from '../../saved-state/saved-site';
+import { savedStateIn } from '../../saved-state/saved-state';
 import { isNonXcatd, type NonXcatdService, startService } from '../../services/actions/start-service';
 import { catalogue, generatedFiles, needsOwnPackage, serviceNames, unitsOf } from '../../services/catalogue';
 import { correctLogRotation } from '../../services/console-logs';
 import { isConsoleServer } from '../../services/consoles';
-import { savedFiles } from '../../services/data/role-files';
+import { savedFiles } from '../../services/data/saved-files';
 import { readdressUnit, siteConfigurations } from '../../services/data/site-configuration';
 import { runningDhcp } from '../../services/dhcp/configuration';
 import { correctDnsConfiguration } from '../../services/dns/addresses';
@@ -69,10 +69,10 @@ import { stopServer } from '../../services/nfs/server';
 import { editedExports, exportsOnlyShared, nfs, nfsRuns, reexport } from '../../services/nfs/service';
 import { chooseServices, type ServiceInstance, withChosenDhcp } from '../../services/selection';
 import { unitsToManage } from '../../services/unit-settings';
-import { usedDataSet } from '../../xcat/attached';
+import { usedDataSet } from '../../xcat/attached-data';
 import { readSite, type SiteTable } from '../../xcat/client';
 import { attachmentsOf, xcatdUnit } from '../../xcat/layout';
-import { localSetId } from '../../xcat/records/local-set';
+import { localSetId } from '../../xcat/records/local-data-set';
 import { unitsLeftByOldSetup } from '../compat/old-tables';
 import { localHostAddressing } from './attributes';
 import type { DataUndo } from './data';

@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
-import { savedStateIn } from '../../role-state/role-state';
 import { isActiveHere } from '../../runner/membership';
 import { plannedAddresses, type RemovalStep, type SetupContext, type Step, StepPlan } from '../../runner/step';
+import { savedStateIn } from '../../saved-state/saved-state';
 import {
   type HostKeys,
   installedSshFiles,

@@ -1,8 +1,8 @@
-import type { TypeOf } from '../../host/files/shape';
+import type { TypeOf } from '../../host/files/validator';
 import type { Deadline } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
 import { type JsonRecord, jsonRecord } from './json-record';
-import type { manifestShape } from './shapes';
+import type { manifestShape } from './validators';
 
 /** What a shared directory holds: written by xcatha-setup, compared by every start. */
 export interface Manifest extends TypeOf<typeof manifestShape> {}

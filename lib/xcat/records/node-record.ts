@@ -1,6 +1,6 @@
-import type { TypeOf } from '../../host/files/shape';
+import type { TypeOf } from '../../host/files/validator';
 import { type JsonRecord, jsonRecord } from './json-record';
-import type { nodeRecordShape, validAddress } from './shapes';
+import type { nodeRecordShape, validAddress } from './validators';
 
 /** What a node records about itself on the shared directory when it joins, for comparison with the other nodes. */
 export interface NodeRecord extends TypeOf<typeof nodeRecordShape> {}

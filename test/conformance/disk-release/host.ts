@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { agent } from '../../../agents/xcat-shareddata';
 import { allProcesses, identityOf, killProcess } from '../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../lib/host/programs/self';
-import { attachPath, withMountDetails } from '../../../lib/host/storage/attaching';
-import type { AttachMode } from '../../../lib/host/storage/attachment';
+import { attachPath, withMountDetails } from '../../../lib/host/storage/attach-detach';
 import { readMounts } from '../../../lib/host/storage/mounts';
+import type { AttachMode } from '../../../lib/host/storage/shared-path';
 import { respawnWaitMs } from '../../../lib/host/storage/unmounting';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { runAction } from '../../../lib/ocf/dispatch';
-import { clearAttachedDataSet, recordAttachedDataSet } from '../../../lib/xcat/attached';
+import { clearAttachedDataSet, recordAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { waitUntil } from '../../lab/processes';
 import { sourceTree } from '../../unit/support';
 

@@ -4,12 +4,12 @@ import { agent as sharedData } from '../../../agents/xcat-shareddata';
 import type { ActionContext } from '../../../lib/ocf/agent';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { savedStateIn } from '../../../lib/role-state/role-state';
+import { savedStateIn } from '../../../lib/saved-state/saved-state';
 import { recordStartedOk, reviewConfiguration } from '../../../lib/services/actions/review-config';
 import { startOrFallBack } from '../../../lib/services/actions/start-recovery';
 import type { ServiceContext } from '../../../lib/services/actions/with-retries';
 import { readAcceptedConfig, saveAcceptedConfig } from '../../../lib/services/faults/accepted-config';
-import { startedState } from '../../../lib/services/running';
+import { startedState } from '../../../lib/services/started-services';
 import { unknownSite as site } from '../../../lib/xcat/client';
 import { machine } from './machine';
 

@@ -1,14 +1,14 @@
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { recordNodes, removeSavedLines } from '../../../lib/role-state/hosts-entries';
-import { savedStateIn } from '../../../lib/role-state/role-state';
+import { recordNodes, removeSavedLines } from '../../../lib/saved-state/hosts-entries';
 import {
   makeHostsEntriesPermanent,
   restoreHostsEntries,
   saveHostsEntries,
   saveInitialHostsEntries,
-} from '../../../lib/role-state/saved-hosts';
+} from '../../../lib/saved-state/saved-hosts';
+import { savedStateIn } from '../../../lib/saved-state/saved-state';
 import { unknownSite } from '../../../lib/xcat/client';
 import {
   type Interface,

@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { agent } from '../../../agents/xcat-shareddata';
 import { ownDropIns } from '../../../lib/host/programs/unit-definition';
 import { processesToBeKilled } from '../../../lib/host/storage/disk-holders';
-import { recordAttachedDataSet } from '../../../lib/xcat/attached';
+import { recordAttachedDataSet } from '../../../lib/xcat/attached-data';
 import { machine, type Program } from './machine';
 
 // The stop of xcat-shareddata, while process 700 has a mount namespace of its own. conformance/disk-release has real namespaces.

@@ -7,7 +7,7 @@ import { rememberStuckChild } from '../../../lib/host/storage/stuck-child';
 import { serviceFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { Failure } from '../../../lib/ocf/failure';
-import { savedStateIn } from '../../../lib/role-state/role-state';
+import { savedStateIn } from '../../../lib/saved-state/saved-state';
 import { execStartPostHook } from '../../../lib/services/actions/review-config';
 import { saveChanges } from '../../../lib/services/data/save-state';
 import { sharedFault } from '../../../lib/services/faults/shared-fault';

@@ -7,7 +7,7 @@ import { agent as vip } from '../../../agents/xcat-vip';
 import { unitFacts } from '../../../lib/inspection/facts/host';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { saveCommandResult } from '../../../lib/services/data/save-state';
-import { startedState } from '../../../lib/services/running';
+import { startedState } from '../../../lib/services/started-services';
 import { flushHookFile } from '../../../lib/services/xcatd/flush-hook';
 import { checked, goodFacts } from '../check/samples';
 import { type Machine, machine } from './machine';

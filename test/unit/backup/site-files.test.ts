@@ -6,7 +6,7 @@ import { type BackupIndex, excludedPathLines } from '../../../lib/backup/format'
 import { renewBootFiles } from '../../../lib/backup/restore/boot-files';
 import { saveSiteFiles } from '../../../lib/backup/site-files';
 import { Deadline } from '../../../lib/ocf/deadline';
-import { savedStateDirectory } from '../../../lib/role-state/role-state';
+import { savedStateDirectory } from '../../../lib/saved-state/saved-state';
 import { unfinishedImages } from '../../../lib/xcat/files/images';
 import { missingFiles, missingLines } from '../../../lib/xcat/files/missing';
 import { livedInFiles, writeFiles } from './lived-in-files';

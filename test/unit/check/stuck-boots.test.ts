@@ -137,7 +137,7 @@ test('10,000 scattered nodes take one query, and each command fits on a line of 
 test('the time zone that the former active node has published is still known when that node is off', async (t) => {
   const rows = [{ ...booting('cn1'), statustime: '11-24-2026 23:05:00' }];
   const published = async (needs) => {
-    const { readRequirements } = t.mockRequire('../../../lib/readiness/needs', {
+    const { readRequirements } = t.mockRequire('../../../lib/readiness/requirements', {
       '../../../lib/pacemaker/attribute-records': { readRecords: async () => new Map(Object.entries(needs)) },
     });
     await readRequirements('mn2', Deadline.in(60_000));

@@ -22,7 +22,7 @@ test('a query of the cluster does not search the log', async (t) => {
   const { cib, situation } = await clusterOf();
   const { searches, queryCluster } = withLog(t, '../../../lib/inspection/facts/cluster', {
     '../../../lib/pacemaker/access': { queryCib: async () => cib, thisNode: async () => 'mn1' },
-    '../../../lib/cluster/state/situation': { readClusterStatus: async () => ({ ...situation, failures: [failure] }) },
+    '../../../lib/cluster/state/status': { readClusterStatus: async () => ({ ...situation, failures: [failure] }) },
   });
   await queryCluster({ deadline: Deadline.in(60_000) });
   t.equal(searches.length, 0);

@@ -1,7 +1,7 @@
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type AffectedDir, affectedDirs } from '../../../lib/cli/callers';
-import { ChangeRunner } from '../../../lib/cli/driver';
+import { type AffectedDir, affectedDirs } from '../../../lib/cli/caller-directories';
+import { ChangeRunner } from '../../../lib/cli/change-runner';
 import { removalAsJson, removalPlanAsJson } from '../../../lib/cli/json';
 import { runChild } from '../../../lib/host/programs/child';
 import { run } from '../../../lib/host/programs/run';

@@ -2,7 +2,7 @@ import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { agent as vip } from '../../../agents/xcat-vip';
 import { dhcpConditionCode } from '../../../lib/daemons/dhcp-condition';
-import { runInternalCommand } from '../../../lib/daemons/roles';
+import { runInternalCommand } from '../../../lib/daemons/internal-commands';
 import { takeLock } from '../../../lib/host/lock';
 import { lockFile } from '../../../lib/journal/journal';
 import { machine } from '../agents/machine';

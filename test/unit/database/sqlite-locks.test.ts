@@ -7,7 +7,7 @@ test('the printed command ends the process that locks a table, but not once it h
   const table = `${t.testdir({})}/nodelist.sqlite`;
   outputFileSync(table, '');
   const { lockHolder } = t.mockRequire('../../../lib/database/sqlite/locks', {
-    '../../../lib/xcat/attached': { pathAliases: () => [t.testdirName] },
+    '../../../lib/xcat/attached-data': { pathAliases: () => [t.testdirName] },
   });
   // Each line of input takes or releases a POSIX lock: F_SETLK with F_WRLCK or F_UNLCK.
   const script =

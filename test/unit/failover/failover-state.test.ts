@@ -10,7 +10,7 @@ import {
   isInTargetState,
 } from '../../../lib/failover/failover-state';
 import type { FailoverAction } from '../../../lib/failover/plan';
-import type { SimulationResult } from '../../../lib/inspection/facts/forecast';
+import type { SimulationResult } from '../../../lib/inspection/facts/simulation';
 import { clusterNodes } from '../../../lib/pacemaker/cib';
 import { localTime } from '../../../lib/pacemaker/time';
 import { moveForecast } from '../check/samples';

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import type { ClusterStatus } from '../../../lib/cluster/state/situation';
+import type { ClusterStatus } from '../../../lib/cluster/state/status';
 import { failedStopsAndFencing, requireNoFailedStop } from '../../../lib/failover/incidents';
 import { clusterOf } from '../check/samples';
 

@@ -26,7 +26,7 @@ export const harmless: Readonly<Record<string, Readonly<Record<string, readonly 
   },
   "It sets one of xCAT's attributes, to the same value each time": {
     'lib/backup/restore/boot-files.ts': ['nodeset NODES boot'],
-    'lib/services/xcatd/answers.ts': ['chdef -t site master=…'],
+    'lib/services/xcatd/health-check.ts': ['chdef -t site master=…'],
     'lib/setup/steps/address-change.ts': ['chdef … ip=…'],
     'lib/setup/steps/attributes.ts': ['chdef -t site master=…'],
     'lib/setup/steps/policy.ts': ['chdef -t policy -o'],

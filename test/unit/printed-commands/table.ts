@@ -2,15 +2,15 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { provisionerFor } from '../../../lib/database/provisions';
-import { setupModeProblem, signatureProblem } from '../../../lib/features/drbd/admission';
+import { provisionerFor } from '../../../lib/database/provisioners';
+import { setupModeProblem, signatureProblem } from '../../../lib/features/drbd/prerequisites';
 import { bootId } from '../../../lib/host/run-state';
 import { accountDifferences } from '../../../lib/inspection/facts/node-differences';
 import { notInCorosyncFinding } from '../../../lib/inspection/rules/cluster';
 import { mountProblems, remountAdvice } from '../../../lib/inspection/rules/mounts';
 import { resolverFinding } from '../../../lib/inspection/rules/names';
 import { nodeFinding } from '../../../lib/inspection/rules/takeover-obstacles';
-import { passiveWritesFinding } from '../../../lib/readiness/comparison/own-copy-finding';
+import { passiveWritesFinding } from '../../../lib/readiness/comparison/passive-writes-finding';
 import { dhcpWarning } from '../../../lib/setup/steps/attributes';
 import { xcatInstallationProblems } from '../../../lib/xcat/installation';
 import { drbdFacts } from '../check/drbd-samples';
@@ -61,7 +61,7 @@ const written = ['/install/repo/new', "/install/repo/it's $both", '/install/repo
 
 const ownCopy: Row = {
   source: {
-    'lib/readiness/comparison/own-copy-finding.ts': ['--remove-source-files', 'rsync …'],
+    'lib/readiness/comparison/passive-writes-finding.ts': ['--remove-source-files', 'rsync …'],
   },
   print: () => ownCopyLines(written),
   on: 'mn2',
@@ -92,7 +92,7 @@ const bootFile = 'proc/sys/kernel/random/boot_id';
 const makeSwap = (file: string) => execFileSync('sh', ['-c', 'PATH=$PATH:/usr/sbin:/sbin mkswap "$0" 2>&1', file]);
 const disk = {
   source: {
-    'lib/features/drbd/admission.ts': [
+    'lib/features/drbd/prerequisites.ts': [
       'wipefs --all --backup …',
       'dd if=/dev/zero of=…',
       'wipefs …)',
@@ -177,7 +177,7 @@ export const rows: Readonly<Record<string, Row>> = {
     },
   },
   'forgetting an unfinished set-up with --drbd': {
-    source: { 'lib/features/drbd/admission.ts': ['cibadmin --delete'] },
+    source: { 'lib/features/drbd/prerequisites.ts': ['cibadmin --delete'] },
     print: () => linesOf(setupModeProblem({ first: 'mn1', set: 'set-1', isReady: false }, { node: 'mn2' })),
     on: 'mn2',
     prepare: writing({

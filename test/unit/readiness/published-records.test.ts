@@ -4,7 +4,7 @@ import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { readinessFactQueries } from '../../../lib/readiness/facts';
 import { readVerdicts } from '../../../lib/readiness/messages';
-import { type Requirements, readRequirements } from '../../../lib/readiness/needs';
+import { type Requirements, readRequirements } from '../../../lib/readiness/requirements';
 import { machine } from '../agents/machine';
 
 // Every member of haclient can write node attributes.

@@ -1,11 +1,11 @@
 import { test } from 'tap';
 import { checkById } from '../../../lib/check/inspect';
 import { operations } from '../../../lib/cluster/state/history';
-import { isReadinessTestDue } from '../../../lib/daemons/compare';
+import { isReadinessTestDue } from '../../../lib/daemons/compare-timer';
 import { findingText } from '../../../lib/findings/finding';
 import { pendingComparisonResult, reasonsNotReady, type TestFacts } from '../../../lib/readiness/judge';
 import type { Verdict } from '../../../lib/readiness/messages';
-import { publicPorts, type Requirements, unknownRequirements } from '../../../lib/readiness/needs';
+import { publicPorts, type Requirements, unknownRequirements } from '../../../lib/readiness/requirements';
 import { readinessRules } from '../../../lib/readiness/rules';
 import { minimumClockOffset } from '../../../lib/readiness/test';
 import { isExemptFromReporting, readinessOf, type Verdicts, withoutFailedDrill } from '../../../lib/readiness/verdict';

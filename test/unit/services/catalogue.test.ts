@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
-import { clearStall, recordStall } from '../../../lib/host/standstill';
+import { clearStall, recordStall } from '../../../lib/host/stall';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { currentRetryText, runWithRetries } from '../../../lib/services/actions/with-retries';
 import { catalogue, serviceNames } from '../../../lib/services/catalogue';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import { outputFileSync } from 'fs-extra';
 import { type Test, test } from 'tap';
-import { withStallTimeout } from '../../../lib/host/standstill';
+import { withStallTimeout } from '../../../lib/host/stall';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { sendHealthRequest } from '../../../lib/services/catalogue';
 import { unknownSite } from '../../../lib/xcat/client';

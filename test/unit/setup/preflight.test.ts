@@ -1,7 +1,7 @@
 import { test } from 'tap';
 import { findingText } from '../../../lib/findings/finding';
 import type { NicAddress } from '../../../lib/host/network/addresses';
-import { netmaskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/admission';
+import { netmaskWarning, vipPlacementProblem } from '../../../lib/inspection/rules/prerequisites';
 import { Refusal } from '../../../lib/runner/refusal';
 import { preflight } from '../../../lib/setup/preflight';
 import { printed, recordingLog } from '../support';

@@ -1,6 +1,6 @@
 import { test } from 'tap';
-import { withoutRemovedNodes } from '../../../lib/inspection/rules/agreement';
 import { unlistedNodes } from '../../../lib/inspection/rules/cluster';
+import { withoutRemovedNodes } from '../../../lib/inspection/rules/node-mismatches';
 import { probeFinding } from '../../../lib/inspection/rules/placement-causes';
 import { parseCib } from '../../../lib/pacemaker/cib';
 import { objectsOfFormerNodes } from '../../../lib/setup/steps/replacement';

@@ -43,7 +43,7 @@ function silentXcatd(t: Test, changes = {}) {
     await wait(ms / 1000 + world.stallMs(second()) / 1000);
     return Promise.race([work, new Promise((resolve) => setImmediate(resolve, late))]);
   };
-  const standstill = t.mockRequire('../../../lib/host/standstill', {
+  const standstill = t.mockRequire('../../../lib/host/stall', {
     '../../../lib/host/run-state': {
       loadState: (name) => state.get(name),
       storeState: (name, value) => state.set(name, value),
@@ -54,11 +54,11 @@ function silentXcatd(t: Test, changes = {}) {
   const { databaseInUse } = t.mockRequire('../../../lib/xcat/client', {
     '../../../lib/ocf/deadline': { ...deadlines, raceTimeout },
     '../../../lib/host/programs/run': { run, failureCause: () => 'refused', failureText: () => 'refused' },
-    '../../../lib/host/standstill': {
+    '../../../lib/host/stall': {
       ...standstill,
       runningAction: () => (world.isCommand ? undefined : { name: 'monitor' }),
     },
-    '../../../lib/xcat/attached': {
+    '../../../lib/xcat/attached-data': {
       usedDataSet: () => undefined,
       hasPendingStorageRequest: () => world.hasPendingStorageRequest(second()),
     },

@@ -1,6 +1,6 @@
-import type { UnitActivators } from '../../../../lib/host/programs/unit-starters';
+import type { UnitActivators } from '../../../../lib/host/programs/unit-activators';
 import { valueOrSkip } from '../../../../lib/inspection/fact';
-import type { ActivatorFacts } from '../../../../lib/inspection/facts/unit-starters';
+import type { ActivatorFacts } from '../../../../lib/inspection/facts/unit-activators';
 import { type Defect, provisioning, tables } from './edits';
 
 const unitId = 'xcat-unit-slurmctld';

@@ -3,7 +3,7 @@ import type * as Moves from '../../../../lib/check/status/last-move';
 import { elapsedSeconds, type LastMove, lastMove, recordedMove } from '../../../../lib/check/status/last-move';
 import { type OperationRecord, operations } from '../../../../lib/cluster/state/history';
 import { mergeHistory, parseLog } from '../../../../lib/cluster/state/log';
-import type { FencingEvent } from '../../../../lib/cluster/state/situation';
+import type { FencingEvent } from '../../../../lib/cluster/state/status';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { epochSecondsOf } from '../../../../lib/pacemaker/time';

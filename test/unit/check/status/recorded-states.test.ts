@@ -4,8 +4,8 @@ import { statusAsMetrics } from '../../../../lib/cli/metrics';
 import { statusAsJson } from '../../../../lib/cli/status';
 import { groupFailures } from '../../../../lib/cluster/state/failures';
 import { emptyLog } from '../../../../lib/cluster/state/log';
-import type * as Situations from '../../../../lib/cluster/state/situation';
-import { nodeRunningGroup } from '../../../../lib/inspection/rules/admission';
+import type * as Situations from '../../../../lib/cluster/state/status';
+import { nodeRunningGroup } from '../../../../lib/inspection/rules/prerequisites';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { duplicateAddressStep } from '../../../../lib/setup/steps/activation';
 import { checked, type Edits, goodFacts, recorded } from '../samples';
@@ -17,7 +17,7 @@ const members = ['xcat-vip', 'xcat-shareddata', 'xcat-network', 'xcat-db', 'xcat
 async function clusterFrom(t: Test, name: string, { cib = same, mon = same }: Edits = {}, ping: object = { code: 1 }) {
   const texts = { cibadmin: cib(recorded(`cib-${name}.xml`)), crm_mon: mon(recorded(`crm_mon-${name}.xml`)) };
   const run = async (program: string) => (program in texts ? { code: 0, stdout: texts[program] } : ping);
-  const { readClusterStatus } = t.mockRequire<typeof Situations>('../../../../lib/cluster/state/situation.js', {
+  const { readClusterStatus } = t.mockRequire<typeof Situations>('../../../../lib/cluster/state/status.js', {
     '../../../../lib/host/programs/run.js': { run },
   });
   const situation = await readClusterStatus();

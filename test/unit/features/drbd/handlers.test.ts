@@ -2,7 +2,7 @@ import { type Test, test } from 'tap';
 import type * as Preflight from '../../../../lib/features/drbd/preflight';
 import { parseDrbdStates } from '../../../../lib/host/storage/drbd';
 import * as configuration from '../../../../lib/host/storage/drbd-configuration';
-import { quorumFinding } from '../../../../lib/inspection/rules/survival';
+import { quorumFinding } from '../../../../lib/inspection/rules/node-loss';
 import { Deadline } from '../../../../lib/ocf/deadline';
 import { parseCib } from '../../../../lib/pacemaker/cib';
 import { readOptions } from '../../../../lib/setup/read-options';

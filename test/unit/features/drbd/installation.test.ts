@@ -1,8 +1,8 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { type Test, test } from 'tap';
-import { conflictProblem } from '../../../../lib/features/drbd/admission';
 import type * as Installation from '../../../../lib/features/drbd/installation';
+import { conflictProblem } from '../../../../lib/features/drbd/prerequisites';
 import { parseOsRelease } from '../../../../lib/host/os-release';
 import * as programs from '../../../../lib/host/programs/run';
 import { sourceTree } from '../../support';

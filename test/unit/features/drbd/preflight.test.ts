@@ -3,8 +3,13 @@ import { generate } from '../../../../lib/cli/generate';
 import { reconcile } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
-import { drbdSetupMode, hostsProblem, setupModeProblem, sizeProblem } from '../../../../lib/features/drbd/admission';
 import { drbdFileSystem } from '../../../../lib/features/drbd/options';
+import {
+  drbdSetupMode,
+  hostsProblem,
+  setupModeProblem,
+  sizeProblem,
+} from '../../../../lib/features/drbd/prerequisites';
 import { drbdRecordValues, readDrbdRecord } from '../../../../lib/features/drbd/record';
 import { isWrittenForDataSet, resourceText, withDisk } from '../../../../lib/features/drbd/resource-file';
 import { drbdClone, drbdObjects } from '../../../../lib/features/drbd/resources';

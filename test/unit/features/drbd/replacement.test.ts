@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { thirdNodeProblem, withReplacementHost } from '../../../../lib/features/drbd/admission';
+import { thirdNodeProblem, withReplacementHost } from '../../../../lib/features/drbd/prerequisites';
 import { diskIn, resourceText, withPeer } from '../../../../lib/features/drbd/resource-file';
 import { printed } from '../../support';
 

@@ -1,8 +1,8 @@
 import { test } from 'tap';
 import { absolutePathListProblem, absolutePathProblem, trimSlash } from '../../../../lib/host/files/paths';
 import { hostNameProblem } from '../../../../lib/host/names/hostname';
+import { resolveInterface } from '../../../../lib/host/network/add-address';
 import { isOnActiveInterface, type NicAddress } from '../../../../lib/host/network/addresses';
-import { resolveInterface } from '../../../../lib/host/network/claim';
 import { interfaceProblem, linkState, splitAlias } from '../../../../lib/host/network/interfaces';
 import { failureFrom } from '../../support';
 import { judges } from '../judges';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { askFirewalld } from '../../../../lib/host/network/firewalld';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { servicePorts } from '../../../../lib/readiness/needs';
+import { servicePorts } from '../../../../lib/readiness/requirements';
 import { serviceNames } from '../../../../lib/services/catalogue';
 import { unknownSite } from '../../../../lib/xcat/client';
 import { machine, type Program } from '../../agents/machine';

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { type Test, test } from 'tap';
 import { findProcesses, killProcess } from '../../../../lib/host/programs/processes';
 import { setSelfCommand } from '../../../../lib/host/programs/self';
-import { clearStall, hasStalled, recordStall } from '../../../../lib/host/standstill';
+import { clearStall, hasStalled, recordStall } from '../../../../lib/host/stall';
 import { nfsLeaseWaitTexts } from '../../../../lib/host/storage/delays';
 import { sharedStorage } from '../../../../lib/host/storage/storage';
 import { hasStorageStalled, stuckChild } from '../../../../lib/host/storage/stuck-child';

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { strayMounts } from '../../../../lib/host/storage/attaching';
+import { strayMounts } from '../../../../lib/host/storage/attach-detach';
 import { fileTreeAt } from '../../../../lib/host/storage/local-tree';
 import { parseMounts } from '../../../../lib/host/storage/mounts';
 import { mountFilters, mountsPlan } from '../../../../lib/transfer/copy';

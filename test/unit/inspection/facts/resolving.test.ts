@@ -95,7 +95,7 @@ for (const [title, addresses] of [
 ] as const) {
   test(title, async (t) => {
     const { resolvingFacts } = t.mockRequire<typeof Resolving>('../../../../lib/inspection/facts/resolving', {
-      '../../../../lib/services/running': { startedState: { all: () => [{ services: [{ name: 'named' }] }] } },
+      '../../../../lib/services/started-services': { startedState: { all: () => [{ services: [{ name: 'named' }] }] } },
       '../../../../lib/host/network/service-requests': {
         primaryServerOf: async () => undefined,
         askNameServer: async () => addresses,

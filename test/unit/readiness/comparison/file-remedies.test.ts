@@ -3,8 +3,8 @@ import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Test, test } from 'tap';
 import { synclistFinding } from '../../../../lib/readiness/comparison/file-findings';
-import { scanHost } from '../../../../lib/readiness/comparison/measure';
 import { pairOf } from '../../../../lib/readiness/comparison/pair';
+import { scanHost } from '../../../../lib/readiness/comparison/scan';
 import { remedyLines } from '../../printed';
 import { key, minute, onHost } from './hosts';
 

@@ -1,6 +1,6 @@
 import type { Test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { scanHost } from '../../../../lib/readiness/comparison/measure';
+import { scanHost } from '../../../../lib/readiness/comparison/scan';
 import { type MachineOptions, machine, type Program } from '../../agents/machine';
 
 export const key = Buffer.alloc(32, 1);

@@ -1,6 +1,6 @@
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { savedStateIn } from '../../../../lib/role-state/role-state';
+import { savedStateIn } from '../../../../lib/saved-state/saved-state';
 import { readDataRecord, saveServiceFiles } from '../../../../lib/services/data/record';
 import { machine } from '../../agents/machine';
 

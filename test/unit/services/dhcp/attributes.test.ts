@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { withoutVirtualAddresses, wrongGateways, wrongInterfaces } from '../../../../lib/services/dhcp/attributes';
-import { type NodeNics, probedInterface } from '../../../../lib/services/dhcp/placement';
+import { type NodeNics, probedInterface } from '../../../../lib/services/dhcp/node-interfaces';
 import type { Row } from '../../../../lib/xcat/client';
 import type { AttributeChange } from '../../../../lib/xcat/tables';
 

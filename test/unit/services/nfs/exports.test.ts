@@ -3,7 +3,7 @@ import { type Test, test } from 'tap';
 import { configuredExports } from '../../../../lib/host/exports';
 import { nfsSetting } from '../../../../lib/host/nfs/settings';
 import { Deadline } from '../../../../lib/ocf/deadline';
-import { type SavedState, savedStateIn } from '../../../../lib/role-state/role-state';
+import { type SavedState, savedStateIn } from '../../../../lib/saved-state/saved-state';
 import {
   installExports,
   makeExportsPermanent,
@@ -13,7 +13,7 @@ import {
   withdrawExports,
 } from '../../../../lib/services/nfs/exports';
 import { exportsOnlyShared } from '../../../../lib/services/nfs/service';
-import { recordAttachedDataSet } from '../../../../lib/xcat/attached';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 
 const places = ['/install', '/srv/b\u00fccher'];

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { exportsWithoutFsid } from '../../../../lib/inspection/facts/host';
 import { nfs } from '../../../../lib/services/nfs/service';
-import { recordAttachedDataSet } from '../../../../lib/xcat/attached';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 
 const attachments = ['/install', '/tftpboot'].map((path) => ({ path, source: `/shared${path}` }));

@@ -1,7 +1,7 @@
 import { type Test, test } from 'tap';
 import { resourceFile, resourceText } from '../../../../lib/features/drbd/resource-file';
 import { handleRequest } from '../../../../lib/setup/relay/requests';
-import { recordAttachedDataSet } from '../../../../lib/xcat/attached';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
 import { machine } from '../../agents/machine';
 import { recordOf, releases } from '../../releases/recorded';
 import { record as sample } from '../samples';

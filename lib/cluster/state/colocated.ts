@@ -1,0 +1,45 @@
+import { splitAlias } from '../../host/network/interfaces';
+import { canonicalIp, prefixLength } from '../../host/network/ip-address';
+import type { VirtualAddress } from '../../host/network/virtual-address';
+import { type Cib, isFalse, metaOf, primitives, valuesOf, type XmlElement } from '../../pacemaker/cib';
+import { type CustomUnit, isAddressId, unitPrefix } from '../configuration/colocated';
+import { groupId, provider } from '../configuration/model';
+import { vip } from '../configuration/resources';
+
+/** The registered resources that follow the management node, other than those that every pair has, in start order. */
+export function colocatedIds(cib: Cib): string[] {
+  return [...addressResourceIds(cib), ...registeredUnits(cib).map(({ id }) => id)];
+}
+
+/** The followers without which the management node is not active. */
+export function addressResourceIds(cib: Cib): string[] {
+  return addressResources(cib).map(({ attributes: { id = '' } }) => id);
+}
+
+/** The resources of further virtual addresses: those of the set-up, and those that an administrator has added to the group. */
+export function addressResources(cib: Cib): XmlElement[] {
+  return primitives(cib).filter(({ attributes: { id = '', provider: from, type }, parent }) => {
+    const follows = isAddressId(id) || parent?.attributes.id === groupId;
+    return from === provider && type === vip.type && id !== vip.name && follows;
+  });
+}
+
+/** The further virtual addresses, each with the id of its resource. */
+export function registeredExtraVips(cib: Cib): (VirtualAddress & { readonly id: string })[] {
+  return addressResources(cib).flatMap((resource) => {
+    const { ip, cidr_netmask: netmask, nic, hosts_entry: hostname } = valuesOf(resource, 'instance_attributes');
+    if (ip === undefined) return [];
+    const prefix = netmask === undefined ? undefined : prefixLength(netmask);
+    const id = resource.attributes.id ?? '';
+    return [{ id, ip: canonicalIp(ip), prefix, nic: nic && splitAlias(nic).nic, hostname }];
+  });
+}
+
+/** The site's units that are registered, in start order, each with the id of its resource. */
+export function registeredUnits(cib: Cib): (CustomUnit & { readonly id: string })[] {
+  return primitives(cib).flatMap((resource) => {
+    const { id = '', class: standard, type = '' } = resource.attributes;
+    if (!id.startsWith(unitPrefix) || standard !== 'systemd') return [];
+    return [{ id, name: type, critical: !isFalse(metaOf(resource).critical) }];
+  });
+}

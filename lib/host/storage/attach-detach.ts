@@ -1,0 +1,263 @@
+import {
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { Deadline } from '../../ocf/deadline';
+import { errnoOf, Failure } from '../../ocf/failure';
+import { entryExists, isBelow, linkTarget, unusedPath } from '../files/paths';
+import { processesUsing } from '../programs/processes';
+import { failureText } from '../programs/run';
+import { isBindOf, isSingleNodeFileSystem, type Mount, mountAt, mountOf, readMounts, resolveSymlinks } from './mounts';
+import { type AttachMode, attachmentState, isBound, newerCopyPath, originalPath, type SharedPath } from './shared-path';
+import { recordChildStall, rememberStuckChild, stuckChild } from './stuck-child';
+import { isPseudo, mountsBelow, mountText, outermost, pseudoMountsBelow } from './submounts';
+import {
+  endProcessesUsing,
+  type Logger,
+  loopBackingFile,
+  makePrivate,
+  processNamesText,
+  runMountCommand,
+  unmountAll,
+  unmountInNamespaces,
+  waitThroughPause,
+} from './unmounting';
+
+// Attaching and detaching paths. What a monitor needs, their state, is in shared-path.ts.
+
+/**
+ * Adds the details that later identify our own mounts and links. They must be recorded at the start: a bind mount outlives the mount of the
+ * shared directory, and only the mode shows that a directory has replaced a link.
+ */
+export function withMountDetails(
+  attachments: readonly SharedPath[],
+  by: AttachMode,
+  before: readonly SharedPath[] = [],
+): SharedPath[] {
+  const mounts = readMounts();
+  return attachments.map((attachment) => {
+    const { path, source } = attachment;
+    const over = isBindOf(mounts, path, source) ? undefined : mountAt(mounts, path)?.id;
+    // What was mounted since an earlier start is not the site's.
+    const earlier = before.find((one) => one.path === path);
+    const siteMounts = earlier ? (earlier.siteMounts ?? []) : storageMountedBelow(mounts, source);
+    return {
+      ...attachment,
+      by: attachment.by ?? by,
+      device: mountOf(mounts, source)?.device,
+      ...(over === undefined ? {} : { over }),
+      ...(siteMounts.length === 0 ? {} : { siteMounts }),
+    };
+  });
+}
+
+function storageMountedBelow(mounts: readonly Mount[], source: string): string[] {
+  const below = mountsBelow(mounts, resolveSymlinks(mounts, source));
+  return below.filter((mount) => !isPseudo(mount)).map(({ mountPoint }) => mountPoint);
+}
+
+/**
+ * Returns the mounts that others have made below an attached path, and that a detach unmounts. With a link they are below the source; with
+ * a bind mount they usually appear in both places. For a path that is not attached, returns the pseudo file systems below it.
+ */
+export function strayMounts(attachment: SharedPath, mounts = readMounts()): Mount[] {
+  const { path, source, siteMounts = [] } = attachment;
+  if (attachmentState(attachment, mounts) !== 'attached') return pseudoMountsBelow(path, mounts);
+  const places = [...(isBound(mounts, attachment) ? [path] : []), resolveSymlinks(mounts, source)];
+  const below = places.flatMap((place) => mountsBelow(mounts, place));
+  return below.filter(({ mountPoint }) => !siteMounts.includes(mountPoint));
+}
+
+/** Describes the stray mounts for messages: only the top of each tree, under its local path. */
+export function strayMountTexts(attachment: SharedPath, mounts = readMounts()): string[] {
+  const source = resolveSymlinks(mounts, attachment.source);
+  const local = (text: string) => (text.startsWith(`${source}/`) ? attachment.path + text.slice(source.length) : text);
+  return [...new Set(outermost(strayMounts(attachment, mounts)).map(mountText).map(local))];
+}
+
+/**
+ * Checks that a path can be attached, before anything is changed. A bind mount can cover a local file system, which many sites have for
+ * /install. @throws Failure `path-foreign` or `path-mounted`, with the path and the remedy.
+ */
+export function checkPathCanBeShared(attachment: SharedPath, mode: AttachMode): void {
+  const { path, by = mode } = attachment;
+  const state = attachmentState(attachment);
+  if (state === 'attached') return;
+  if (mountAt(readMounts(), path)) {
+    if (by === 'bind') return;
+    throw new Failure('path-mounted', `${path} is a mount point, which a link cannot replace; use attach=bind`);
+  }
+  if (state === 'foreign') {
+    const there = resolve(dirname(path), linkTarget(path) ?? '');
+    const way = `put a directory in its place${by === 'bind' ? ', with a bind mount of the target in /etc/fstab' : ''}`;
+    throw new Failure('path-foreign', `${path} is a link to ${there}, which is not in this shared directory; ${way}`);
+  }
+}
+
+/** Makes a path show its shared directory. Works from any state that an interrupted attach or detach has left. Throws system errors. */
+export async function attachPath(
+  attachment: SharedPath,
+  mode: AttachMode,
+  deadline: Deadline,
+  say: Logger = () => undefined,
+): Promise<void> {
+  if (attachmentState(attachment) === 'attached') return;
+  const { path, source, isFile, by = mode } = attachment;
+  if (by === 'bind') {
+    makeDirectory(isFile ? dirname(path) : path);
+    if (isFile && !entryExists(path)) writeFileSync(path, '', { mode: 0o600 });
+    if (mountAt(readMounts(), path)) await leavePeerGroup(path, deadline);
+    const result = await runMountCommand(['mount', '--bind', source, path], deadline);
+    if (result.code !== 0) throw new Failure('bind', `cannot attach ${path}: ${failureText(result)}`);
+  } else {
+    makeDirectory(dirname(path));
+    clearPath(path, say);
+    if (entryExists(path)) putAside(path);
+    symlinkSync(source, path);
+  }
+}
+
+/**
+ * Gives a mount its own peer group. If it is a bind of another directory, our mount would otherwise propagate there and be kept busy. It is
+ * made shared again, so that our unmount reaches services that have their own mount namespace.
+ */
+async function leavePeerGroup(path: string, deadline: Deadline): Promise<void> {
+  for (const kind of ['--make-private', '--make-shared']) await runMountCommand(['mount', kind, path], deadline);
+}
+
+/**
+ * If the local original is already set aside, anything at the path itself is newer, and is renamed to keep it. An empty directory, such as
+ * a package upgrade leaves, is removed.
+ */
+function clearPath(path: string, say: Logger): void {
+  if (!entryExists(path) || !entryExists(originalPath(path))) return;
+  if (linkTarget(path) !== undefined || mountAt(readMounts(), path)) return;
+  if (lstatSync(path).isDirectory() && readdirSync(path).length === 0) {
+    rmdirSync(path);
+    return;
+  }
+  const kept = unusedPath(newerCopyPath(path));
+  renameSync(path, kept);
+  say(`${path} had newer content than ${originalPath(path)}, which is not in the shared data: it is kept in ${kept}`);
+}
+
+function putAside(path: string): void {
+  try {
+    renameSync(path, originalPath(path));
+  } catch (error) {
+    // An overlay whose lower layer holds the directory, as on hosts that run from an image.
+    if (errnoOf(error) !== 'EXDEV') throw error;
+    throw new Failure('path-fixed', `the file system of ${path} does not allow renaming it; use attach=bind`);
+  }
+}
+
+/**
+ * Detaches a path in either mode, unmounts everything below it, and restores the local original. A link or mount that is not ours is left
+ * alone. Needs neither the shared storage nor free space.
+ * @throws Failure `path-busy` if the shared directory is still mounted there.
+ */
+export async function detachPath(
+  attachment: SharedPath,
+  deadline: Deadline,
+  say: Logger = () => undefined,
+): Promise<void> {
+  const { path, source, by } = attachment;
+  // After this wait, a child that is still stuck shows that the storage hangs, and does not merely pause.
+  const hasAnsweredOrStalled = () => {
+    const child = stuckChild(path);
+    return !child || recordChildStall(path, child.pid).isTooLong;
+  };
+  await waitThroughPause(hasAnsweredOrStalled, deadline);
+  await unmountStrays(attachment, deadline, say);
+  await unmountImages(attachment, deadline, say);
+  if (isBound(readMounts(), attachment)) await unmount(attachment, deadline, say);
+  if (linkTarget(path) === source) unlinkSync(path);
+  else if (by === 'symlink') clearPath(path, say);
+  if (!entryExists(path) && entryExists(originalPath(path))) renameSync(originalPath(path), path);
+}
+
+/** Unmounts stray mounts, which would keep the shared file system busy. Skipped while the storage hangs, because they cannot be reached. */
+async function unmountStrays(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
+  const { path, source } = attachment;
+  const mounts = readMounts();
+  if (attachmentState(attachment, mounts) !== 'attached' || stuckChild(path)) return;
+  const home = mountAt(mounts, path) ?? mountOf(mounts, resolveSymlinks(mounts, source));
+  if (home === undefined || strayMounts(attachment, mounts).length === 0) return;
+  // Half of the time is left for the path itself.
+  await unmountAll(strayMounts(attachment), { home, deadline: deadline.within(deadline.remaining() / 2), say });
+}
+
+/**
+ * Unmounts loop images in the shared data, such as an ISO that copycds is reading. They keep the file system busy without any process
+ * showing it. Only needed if that file system has to be unmounted for a takeover. Never throws.
+ */
+async function unmountImages({ path, source }: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
+  const mounts = readMounts();
+  const home = mountOf(mounts, source);
+  if (home === undefined || !isSingleNodeFileSystem(home)) return;
+  for (const { source: device, mountPoint } of mounts) {
+    const image = loopBackingFile(device);
+    if (image === undefined || !isBelow(image, [path, source])) continue;
+    say(`unmounting ${mountPoint}: its image ${image} is in the shared data`);
+    const unmounted = async () => (await runMountCommand(['umount', mountPoint], deadline)).code === 0;
+    if (await unmounted()) continue;
+    await endProcessesUsing(mountPoint, deadline, say);
+    await unmounted();
+  }
+}
+
+async function unmount(attachment: SharedPath, deadline: Deadline, say: Logger): Promise<void> {
+  const { path } = attachment;
+  const stillThere = () => isBound(readMounts(), attachment);
+  const tried = async (flag: '--recursive' | '--lazy'): Promise<string> => {
+    const result = await runMountCommand(['umount', flag, path], deadline);
+    if (result.survivor !== undefined) rememberStuckChild(path, result.survivor);
+    return stillThere() ? failureText(result) : '';
+  };
+  const mount = mountAt(readMounts(), path);
+  const forOneNode = mount !== undefined && isSingleNodeFileSystem(mount);
+  // Remaining submounts are unmounted with the path. Make them private, so that this does not propagate to the host's own mounts.
+  const hasMounts = mountsBelow(readMounts(), path).length > 0;
+  const isolated = hasMounts ? await makePrivate(path, deadline) : undefined;
+  if (isolated && isolated.code !== 0) throw busy(path, failureText(isolated));
+  let problem = stuckChild(path) ? 'it hangs' : await tried('--recursive');
+  if (problem !== '' && forOneNode) {
+    await endProcessesUsing(path, deadline, say);
+    if (!stuckChild(path)) problem = await tried('--recursive');
+    if (problem !== '') await requireUnused(path, problem);
+  }
+  // A lazy unmount works on hung storage too.
+  if (problem !== '') problem = await tried('--lazy');
+  if (problem !== '') throw busy(path, problem);
+  if (hasMounts && mount) await unmountInNamespaces([mount], { home: mount, deadline, say });
+}
+
+function busy(path: string, problem: string): Failure {
+  return new Failure('path-busy', `${path} cannot be detached from the shared directory: ${problem}`);
+}
+
+/**
+ * Refuses a lazy unmount of a file system that is still in use. It would only be hidden: the cluster would find nothing to unmount and let
+ * the other node mount it too, which corrupts it. Fencing this node is safer. On hung storage the users cannot be seen, so the unmount is
+ * allowed.
+ * @throws Failure `path-busy`.
+ */
+async function requireUnused(path: string, problem: string): Promise<void> {
+  const users = processesUsing([path]);
+  if (users.length === 0 && stuckChild(path)) return;
+  throw busy(path, users.length > 0 ? `${processNamesText(users)} still there` : problem);
+}
+
+/** Avoids mkdir's `recursive` option, with which Node retries for ever if the kernel refuses a name. */
+function makeDirectory(path: string): void {
+  if (entryExists(path)) return;
+  makeDirectory(dirname(path));
+  mkdirSync(path, { mode: 0o755 });
+}

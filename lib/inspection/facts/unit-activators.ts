@@ -1,0 +1,28 @@
+import { databaseFor } from '../../database/engines';
+import { activatorsOf, readLocalUnits, type UnitActivators } from '../../host/programs/unit-activators';
+import { bootUnits } from '../../local-services';
+import type { Deadline } from '../../ocf/deadline';
+import { unitsOf } from '../../services/catalogue';
+import type { DatabaseEngine } from '../../xcat/layout';
+
+/** What can start the units that the cluster controls on this node. */
+export interface ActivatorFacts {
+  /** Of the units of xcat-services and xcat-db. */
+  readonly managed: readonly UnitActivators[];
+  /** Of the site's own units. */
+  readonly site: readonly UnitActivators[];
+}
+
+/** @throws Failure as runOk; system errors. */
+export async function activatorFacts(
+  database: DatabaseEngine,
+  siteUnits: readonly { readonly name: string }[],
+  deadline: Deadline,
+): Promise<ActivatorFacts> {
+  const site = siteUnits.map(({ name }) => name);
+  const all = new Set([...bootUnits(database), ...databaseFor(database).runningUnits()]);
+  // An NFS server may run on a passive node: the shared data is not exported there.
+  const managed = [...all].filter((unit) => !unitsOf('nfs').includes(unit));
+  const local = await readLocalUnits([...managed, ...site], deadline);
+  return { managed: activatorsOf(local, managed, site), site: activatorsOf(local, site) };
+}

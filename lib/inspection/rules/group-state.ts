@@ -1,0 +1,122 @@
+import { groupFailures } from '../../cluster/state/failures';
+import { failedActionText, isStarted, whyUnknown } from '../../cluster/state/status';
+import { distinct, type Finding, mergeFindings, ok, problem, warning } from '../../findings/finding';
+import { type Remedy, reasonsPage, remedy, showFailures } from '../../findings/remedy';
+import { shellWord } from '../../host/programs/shell-word';
+import { commandMark, ellipsis } from '../../ocf/failure';
+import { NotApplicable } from '../fact';
+import type { Cluster } from '../facts/cluster';
+import {
+  type Check,
+  check,
+  clusterOrSkip,
+  type Facts,
+  isGroupInTransition,
+  obstaclesOfCheck,
+  registeredCluster,
+  storageOrSkip,
+} from '../queries';
+import { cleanupCommands } from './placement-causes';
+import { outdatedReplicaFinding } from './replication';
+
+const commandInReason = new RegExp(`${commandMark}(.*?)(?=; |$)`, 'g');
+
+/** Gives an agent's reason the next step, if it has one. Only the node that wrote the reason has the rest of a command that was cut. */
+export function reasonFinding(reason: string, host = 'the active node'): Finding {
+  const evidence = reason.replace(commandInReason, '');
+  const given = Array.from(reason.matchAll(commandInReason), ([, command = '']) => command);
+  const commands = distinct(given).map((one) => ({
+    command: one.endsWith(ellipsis) ? 'xcatha-setup status' : one,
+    host,
+  }));
+  if (commands.length > 0) return warning(evidence, commands);
+  if (reason.includes(' is down: '))
+    return warning(evidence, `repair its configuration on ${host}; it then starts by itself within about a minute`);
+  const unit = /(\S+) has no process/.exec(reason)?.[1];
+  if (!unit) return { severity: 'warning', evidence };
+  return warning(evidence, [
+    'see why',
+    { command: `journalctl -u ${shellWord(unit)}`, host },
+    'then start that unit there',
+  ]);
+}
+
+/** What the monitors report as degraded. A fault that would keep the next start from succeeding comes alone. */
+export function degradedFindings(facts: Facts): Finding[] {
+  const obstacles = obstaclesOfCheck('group-degraded', facts);
+  if (obstacles.length > 0) return obstacles;
+  return groupFailures(clusterOrSkip(facts)).degraded.map(({ resource, node, reason }) => ({
+    remedy: `${reasonsPage} explains the id in brackets`,
+    ...reasonFinding(`${resource} on ${node}: ${reason}`, node),
+  }));
+}
+
+/** The cleanup after which the cluster tries again to start whatever has failed or is not started. */
+export function groupCleanup(cluster: Cluster): Remedy {
+  const { failed, counts } = groupFailures(cluster);
+  const missing = cluster.situation.resources.filter((resource) => !isStarted(resource)).map(({ id }) => id);
+  return cleanupCommands(cluster.cib, [...missing, ...[...failed, ...counts].map(({ resource }) => resource)]);
+}
+
+/** Checks of the group's runtime state. */
+export const groupStateChecks: readonly Check[] = [
+  check('group-started', 'all resources are started on one node', (facts) => {
+    const cluster = registeredCluster(facts);
+    const { situation } = cluster;
+    if (situation.activeNode !== undefined) return ok(`on ${situation.activeNode}`);
+    if (situation.absentNode)
+      return problem(whyUnknown(situation) ?? 'the management node does not run', 'see cluster-in-charge');
+    const places = situation.resources.map(
+      ({ id, role, nodes }) => `${id} ${role}${nodes.length > 0 ? ` on ${nodes.join(' and ')}` : ''}`,
+    );
+    const survivor = outdatedReplicaFinding(cluster);
+    if (survivor) return survivor;
+    if (isGroupInTransition(cluster))
+      return warning(
+        places.join(', '),
+        'it is starting or stopping: check again in a minute; xcatha-setup status on that node shows what is being retried',
+      );
+    const retry = remedy`see why: ${showFailures}; to try again: ${groupCleanup(cluster)}`;
+    const advice = groupFailures(cluster).failed.length > 0 ? 'see group-failures' : retry;
+    return problem({ evidence: places.join(', '), effect: 'the management node is incomplete' }, advice);
+  }),
+  check('group-failures', 'no action of a resource has failed', (facts) => {
+    const cluster = registeredCluster(facts);
+    const { failed, counts } = groupFailures(cluster);
+    if (failed.length === 0 && counts.length === 0) return ok('no failed action and no fail count');
+    const evidence = [
+      ...failed.map(failedActionText),
+      ...counts.map(({ resource, node, count }) => `${resource} has failed ${count} times on ${node}`),
+    ];
+    const advice = remedy`repair the cause (${reasonsPage} explains the id in brackets), then ${groupCleanup(cluster)}`;
+    return mergeFindings(...evidence.map((one) => warning(one, advice)));
+  }),
+  check('group-degraded', 'no resource reports that it is degraded', (facts) => {
+    const said = groupFailures(registeredCluster(facts)).degraded;
+    return said.length === 0 ? ok('no monitor reports it') : mergeFindings(...degradedFindings(facts));
+  }),
+  check('group-owner', 'the owner record names the node where the group runs', (facts) => {
+    const cluster = registeredCluster(facts);
+    const { situation } = cluster;
+    if (isGroupInTransition(cluster)) throw new NotApplicable('the group is starting or stopping');
+    const { owner } = storageOrSkip(facts);
+    const data = situation.resources.find(({ id }) => id === 'xcat-shareddata');
+    const [node] = data?.nodes ?? [];
+    if (node === undefined) {
+      if (owner?.state !== 'held') return ok('no owner, and the group does not run');
+      return warning(
+        `held by ${owner.node}, and the group does not run`,
+        'the next start takes it over: at once with fencing, otherwise after owner_timeout (30 s)',
+      );
+    }
+    if (situation.nodes.some(({ name, unclean }) => unclean && name === node)) {
+      throw new NotApplicable(`${node} has failed and is not yet fenced, see cluster-nodes`);
+    }
+    if (owner?.state === 'held' && owner.node === node) return ok(`held by ${node}`);
+    const seen = owner ? `${owner.state} by ${owner.node}` : 'missing';
+    return problem(
+      `the record is ${seen}, the group runs on ${node}`,
+      remedy`find out who changed it, then ${{ restart: 'xcat-shareddata' }}; never start xCAT on ${owner?.node ?? 'the other node'} meanwhile`,
+    );
+  }),
+];

@@ -1,0 +1,163 @@
+import { type Finding, problem, warning } from '../../findings/finding';
+import { remedy } from '../../findings/remedy';
+import type { Accounts } from '../../host/accounts';
+import { namesOfAddress, otherAddressOfName } from '../../host/names/name-service';
+import type { SetupOptions } from '../../options';
+import { standardPaths } from '../../xcat/layout';
+import type { DataSetOrigin } from '../../xcat/records/data-set-origin';
+import type { Manifest } from '../../xcat/records/manifest';
+import type { NodeRecord } from '../../xcat/records/node-record';
+import { accountDifferences } from '../facts/node-differences';
+import type { Versions } from '../facts/versions';
+
+/** Returns a record without the nodes that were removed from the cluster, which are no longer waited for. A `successor` replaces them. */
+export function withoutRemovedNodes(
+  record: NodeRecord,
+  clusterNodes: readonly string[],
+  successor?: string,
+): NodeRecord {
+  if (!record.nodes) return record;
+  const nodes = record.nodes.flatMap((name) => (clusterNodes.includes(name) ? name : (successor ?? [])));
+  return { ...record, nodes: [...new Set(nodes)] };
+}
+
+/** Why this node is not in the list of nodes, or why that list cannot be changed to this one: it can only grow. */
+export function nodesProblem(
+  node: string,
+  nodes: readonly string[] | undefined,
+  records: readonly NodeRecord[],
+): Finding | undefined {
+  const given = nodes?.join(',');
+  if (nodes && !nodes.includes(node)) {
+    return problem(
+      `--nodes was ${given} when the others were set up, without ${node}`,
+      `give --nodes ${given},${node} to add it`,
+    );
+  }
+  const narrower = records.find((record) => nodes && !record.nodes?.every((name) => nodes.includes(name)));
+  if (!narrower) return undefined;
+  const there = narrower.nodes?.join(',') ?? 'not given';
+  return problem(
+    `--nodes is ${given} here and was ${there} on ${narrower.node}`,
+    'nodes can be added, but not removed',
+  );
+}
+
+/**
+ * Why a name cannot be used for the virtual address. With a cluster node's name, the cluster tools and name lookups would mistake the
+ * active node for that node. A name that `hosts` (the text of /etc/hosts) maps to another address would resolve to that address.
+ */
+export function hostnameProblem(
+  hostname: string,
+  ip: string,
+  clusterNodes: readonly string[],
+  hosts: string,
+): Finding | undefined {
+  const short = (name: string) => (name.split('.')[0] ?? name).toLowerCase();
+  const taken = ['localhost', ...clusterNodes].find((name) => short(name) === short(hostname));
+  if (taken !== undefined) {
+    const whose = taken === 'localhost' ? 'of the loopback address' : `of the cluster node ${taken}`;
+    return problem(`--hostname ${hostname} is the name ${whose}`, 'give the virtual address a name of its own');
+  }
+  const other = otherAddressOfName(hosts, hostname, ip);
+  if (other !== undefined) {
+    return problem(
+      `/etc/hosts gives ${hostname} the address ${other}, not ${ip}`,
+      'correct that line, or give another name with --hostname',
+    );
+  }
+  const node = clusterNodes.find((name) => namesOfAddress(hosts, ip).some((alias) => short(alias) === short(name)));
+  if (node === undefined) return undefined;
+  return problem(
+    `${ip} is the address of the cluster node ${node} in /etc/hosts`,
+    'the management node needs one of its own',
+  );
+}
+
+/** These options cannot be changed in place: they are stored in xCAT's tables, in links and in the cluster configuration. */
+export const redoAdvice = 'to change it, first run xcatha-setup remove on each node that is set up';
+
+export const changeAddressAdvice = 'to change it, run xcatha-setup on the active node with --change-address';
+
+/** Why the requested database is not that of the data set; also checked on a node that has joined. */
+export function databaseProblem({ directory, database }: SetupOptions, manifest: Manifest): Finding | undefined {
+  if (manifest.database === database) return undefined;
+  return problem(
+    `${directory} holds a ${manifest.database} data set, not ${database}`,
+    `give --database ${manifest.database}; ${redoAdvice}`,
+  );
+}
+
+/**
+ * Why this node cannot join the data set on the shared directory. Versions are compared with those of the nodes that have joined, because
+ * the manifest has the version that created the data, before any upgrade.
+ */
+export function joinProblems(
+  { directory, database }: SetupOptions,
+  manifest: Manifest,
+  versions: Versions,
+  others: readonly NodeRecord[],
+): Finding[] {
+  if (manifest.database !== database) return [];
+  const problems = clockProblems(others, Date.now() / 1000);
+  const made = { node: 'the node that created the data set', xcatVersion: manifest.xcatVersion };
+  for (const other of others.length > 0 ? others : [made])
+    problems.push(...versionProblems(versions, other, other.node));
+  const paths = standardPaths(database);
+  if (paths.some((path) => !manifest.paths.includes(path))) {
+    const both = `${manifest.paths.join(', ')}, expected ${paths.join(', ')}`;
+    problems.push(problem(`${directory} holds ${both}`, 'use the same version of xcatha on all nodes'));
+  }
+  return problems;
+}
+
+/** One problem for each version that differs between this node and a node that has joined. */
+export function versionProblems(here: Versions, there: Versions, node: string): Finding[] {
+  const compared: readonly (readonly [string, string | undefined, string | undefined])[] = [
+    ['xCAT', here.xcatVersion, there.xcatVersion],
+    ['the distribution', here.distribution, there.distribution],
+    ['the database server', here.databaseVersion, there.databaseVersion],
+  ];
+  return compared.flatMap(([what, mine, its]) => {
+    if (its === undefined || mine === its) return [];
+    return problem(`${node} has ${what} ${its}, this node ${mine ?? 'none'}`, 'install the same version on all nodes');
+  });
+}
+
+/** The clock difference that is still harmless for certificates and logs. */
+export const clockToleranceSeconds = 60;
+
+/**
+ * Reports nodes whose join time is in this node's future, so their clocks are ahead. A clock that is behind cannot be told from an earlier
+ * join. `now` is the local time, in seconds since 1970.
+ */
+export function clockProblems(records: readonly NodeRecord[], now: number): Finding[] {
+  return records.flatMap(({ node, joined }) => {
+    const ahead = Math.round((joined ?? 0) - now);
+    if (ahead <= clockToleranceSeconds) return [];
+    return problem(
+      `the clock of ${node} is at least ${ahead} s ahead of this node's`,
+      remedy`correct both clocks: ${{ command: 'chronyc makestep' }}`,
+    );
+  });
+}
+
+/** Warns about accounts that own shared files and have another UID or GID on this node. */
+export function accountWarnings(context: {
+  origin: DataSetOrigin | undefined;
+  records: readonly NodeRecord[];
+  node: string;
+  accounts: Accounts;
+  directory: string;
+}): Finding[] {
+  const { origin, records, node, accounts, directory } = context;
+  if (!origin) return [];
+  // The node that the data came from goes first, because its account names are the reference.
+  const others = records
+    .filter((record) => record.node !== node)
+    .sort((one, other) => Number(other.node === origin.node) - Number(one.node === origin.node));
+  const accountsOf = others.flatMap((record) => (record.accounts ? [{ ...record, accounts: record.accounts }] : []));
+  return accountDifferences(origin.owners, [...accountsOf, { node, accounts }], directory).map((one) =>
+    warning(one.text, one.advice),
+  );
+}

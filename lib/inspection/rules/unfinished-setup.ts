@@ -1,0 +1,56 @@
+import { disabledResourceIds, isBannedEverywhere } from '../../cluster/state/group';
+import { type Finding, listText, problem } from '../../findings/finding';
+import { remedy, undoRun } from '../../findings/remedy';
+import { valueIfKnown } from '../fact';
+import type { Cluster } from '../facts/cluster';
+import { type Facts, isMountedElsewhere } from '../queries';
+import { groupObstacles } from './takeover-obstacles';
+
+// A restore stops the group, and only the restore may start it again.
+
+export type DataFacts = Pick<Facts, 'cluster' | 'role' | 'settings' | 'storage' | 'unfinished'> &
+  Partial<Pick<Facts, 'corosync'>>;
+
+/** A data set that cannot start, because its set-up or restore has not finished. */
+export function unfinishedSetupFinding(cluster: Cluster, facts: DataFacts): Finding | undefined {
+  const storage = valueIfKnown(facts.storage);
+  if (storage?.manifest) return undefined;
+  const isStopped = disabledResourceIds(cluster.cib).length > 0;
+  const node = storage?.unfinishedOn ?? (isStopped && valueIfKnown(facts.unfinished) ? cluster.node : undefined);
+  if (node === undefined) return undefined;
+  return problem(
+    `the set-up or restore on ${node} has not finished the data set, so the cluster cannot start it`,
+    remedy`unless it is still running, run the same command there again to continue, or undo it: ${undoRun}`,
+  );
+}
+
+/** A group that is registered stopped, with the nodes that it waits for as far as this node can tell. */
+export function awaitedNodesFinding({ cib, clusterNodes, node }: Cluster, facts: DataFacts): Finding | undefined {
+  if (!isBannedEverywhere(cib)) return undefined;
+  const records = valueIfKnown(facts.storage)?.records ?? [];
+  const expected = records.find(({ nodes }) => nodes)?.nodes ?? clusterNodes;
+  const others = expected.filter((name) => name !== node && !records.some((record) => record.node === name));
+  const missing = listText(facts.role === 'plain' ? [node] : others);
+  return problem(
+    'the management node stays stopped until the last node is set up',
+    remedy`move the storage to ${missing} and run xcatha-setup there; to start without it, run on a node that is set up and has the storage: ${{ command: 'xcatha-setup --serve-at-once' }}`,
+  );
+}
+
+/** The same as groupObstacles, without the advice to start a group that has no complete data. */
+export function startObstacles(cluster: Cluster, facts: DataFacts): Finding[] {
+  const unfinished = unfinishedSetupFinding(cluster, facts);
+  const obstacles = groupObstacles(cluster, facts.corosync);
+  const waiting = awaitedNodesFinding(cluster, facts);
+  if (waiting) return [...obstacles, waiting];
+  if (unfinished) return [...obstacles.filter(({ id }) => id !== 'group-stopped'), unfinished];
+  if (valueIfKnown(facts.storage)?.manifest) return obstacles;
+  // A restore on another node has no manifest at first, and this node may not see the storage at all.
+  const wayOn = remedy`if a restore was interrupted on another node, continue it there, or undo it with ${undoRun}`;
+  const isEmpty = valueIfKnown(facts.storage) !== undefined && !isMountedElsewhere(facts);
+  return obstacles.map((obstacle) => {
+    if (obstacle.id !== 'group-stopped') return obstacle;
+    const otherwise = isEmpty ? 'mount the storage, or run xcatha-setup restore' : (obstacle.remedy ?? '');
+    return { ...obstacle, remedy: remedy`${wayOn}; otherwise ${otherwise}` };
+  });
+}

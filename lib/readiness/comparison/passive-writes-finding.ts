@@ -1,0 +1,39 @@
+import { type Finding, listText, mergeFindings, ok, warning } from '../../findings/finding';
+import { type Command, guardedCommand, isActiveCondition, nodeNameCondition, remedy } from '../../findings/remedy';
+import { shellWord } from '../../host/programs/shell-word';
+import { NotApplicable } from '../../inspection/fact';
+import type { PassiveWrites } from './listing';
+import type { Pair } from './pair';
+import { writtenFiles } from './passive-writes';
+
+export function passiveWritesFinding({ own, other, activeNode }: Pair): Finding {
+  const findings = [own, other].flatMap(({ node, ownCopy }): Finding[] => {
+    if (!ownCopy || node === activeNode) return [];
+    const { files, count, isSearched, gap } = ownCopy;
+    const gaps: Finding[] = gap ? [{ severity: 'unknown', evidence: `on ${node}, ${gap}` }] : [];
+    if (count === 0 && isSearched) return [ok(`nothing on ${node}`), ...gaps];
+    if (count === 0) return [{ severity: 'skipped', evidence: `${node} is still searching` }, ...gaps];
+    const names = listText(count > files.length ? [...files, `${count - files.length} more`] : files);
+    const command = transferCommand(node, activeNode ?? (node === own.node ? other : own).node, ownCopy);
+    const advice = remedy`the shared data does not have these writes; on ${node}, copy them: ${command}; what remains is older than the shared file: compare the two`;
+    return [warning(`written to the local copy on ${node}: ${names}`, advice), ...gaps];
+  });
+  if (findings.length === 0) throw new NotApplicable('no passive node has reported yet');
+  return mergeFindings(...findings);
+}
+
+/**
+ * After a move, the same paths lead to the shared files, which must not be removed. So both ends test their role, and the private mount
+ * namespace keeps rsync on the own copy if this node takes over meanwhile. A shared file that is replaced stays, under a dated name.
+ */
+function transferCommand(from: string, to: string, { files, count }: PassiveWrites): Command {
+  const areNamed = count === files.length && !/\p{Cc}/u.test(files.join());
+  const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${writtenFiles} /`;
+  const options =
+    '-acR --no-implied-dirs --ignore-missing-args --update --backup --suffix=.$(date +%s)~ --remove-source-files';
+  return guardedCommand(
+    `${nodeNameCondition(from)} && ! ${isActiveCondition}`,
+    `unshare --mount rsync ${options} --rsync-path='${isActiveCondition} && rsync' ${sources} ${to}:/`,
+    `this is for ${from} while it is passive`,
+  );
+}

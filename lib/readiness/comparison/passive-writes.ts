@@ -1,0 +1,145 @@
+import { lstatSync, readdirSync, rmSync, type Stats } from 'node:fs';
+import { join } from 'node:path';
+import { replaceFile } from '../../host/files/atomic-file';
+import { jsonValue } from '../../host/files/json';
+import { readLocalFile } from '../../host/files/local-file';
+import { isBelow } from '../../host/files/paths';
+import { packageDatabases } from '../../host/packages';
+import { fileTreeAt } from '../../host/storage/local-tree';
+import { readMounts } from '../../host/storage/mounts';
+import { xcatPackageFiles } from '../../inspection/facts/packaged-files';
+import type { Deadline } from '../../ocf/deadline';
+import { attempt, errnoOf } from '../../ocf/failure';
+import { usedDataSet } from '../../xcat/attached-data';
+import { loadCached, saveState, stateDirectory } from '../cache';
+import { globMatcher } from './compared-paths';
+import type { PassiveWrites } from './listing';
+import { type CachedResult, cachedByFiles } from './tracked-files';
+
+// On a passive node, /install and the other shared paths are its own directories, which the shared data covers at a takeover. They may hold
+// millions of files, so each run searches for a moment, and the next one continues.
+
+/** The files that were found, for rsync. */
+export const writtenFiles = join(stateDirectory, 'written');
+/** Exists while there are findings, so that a later set-up and a reboot do not hide them. */
+const sinceFile = '/var/lib/xcatha/own-copy-since.json';
+const foundLimit = 20_000;
+const namedLimit = 5;
+/** A pass over millions of files takes long, so each run also spends this much on the top directories, where most writes are. */
+const topMs = 15;
+
+/** What xCAT's packages generate when they are installed. It has this host's keys and addresses, and must not replace the shared files. */
+const isGenerated = globMatcher([
+  ...['_ssh', '_xcat', 'hostkeys', 'ca', 'xHRM'].map((name) => `/install/postscripts/${name}`),
+  ...['xcat/genesis.*', 'xcat/xnba/nets', 'pxelinux.cfg', 'pxelinux.0', 'etc', 'boot/grub2'].map(
+    (name) => `/tftpboot/${name}`,
+  ),
+]);
+
+interface Progress {
+  /** The directories that this pass has yet to search. */
+  readonly queue: readonly string[];
+  readonly found: readonly string[];
+  readonly isSearched: boolean;
+  readonly gap?: string | undefined;
+}
+
+export interface PassiveWritesSearch {
+  /** The shared paths, each with the time after which a write counts, in ms since 1970. */
+  readonly since: Readonly<Record<string, number>>;
+  readonly isIgnored: (path: string) => boolean;
+  /** When to leave the rest to the next run. */
+  readonly slice: Deadline;
+}
+
+/** Continues the search. Undefined while the shared data is attached. @throws Failure as runOk. */
+export async function findPassiveWrites(
+  given: PassiveWritesSearch,
+  deadline: Deadline,
+): Promise<PassiveWrites | undefined> {
+  if (usedDataSet()) return undefined;
+  const kept = (jsonValue(readLocalFile(sinceFile)) ?? {}) as PassiveWritesSearch['since'];
+  const since = Object.fromEntries(Object.entries(given.since).map(([path, time]) => [path, kept[path] ?? time]));
+  const search = { ...given, since };
+  const tops = Object.keys(search.since);
+  const former = loadCached<Progress>('own-copy') ?? { queue: [], found: [], isSearched: false };
+  const isCurrent = (path: string) => isBelow(path, tops) && !search.isIgnored(path);
+  const isNewPass = former.queue.length === 0;
+  const queue = (isNewPass ? tops : former.queue).filter(isCurrent);
+  const nearTop = isNewPass
+    ? []
+    : searchSome(tops.filter(isCurrent), { ...search, slice: deadline.within(topMs) }, 'shift').written;
+  const { written: inPass, gap } = searchSome(queue, search, 'pop');
+  const written = [...nearTop, ...inPass];
+  const found = new Set(former.found.filter((path) => isCurrent(path) && attempt(() => lstatSync(path))));
+  const packaged = new Set(written.length + found.size > 0 ? await packagedPaths(deadline) : []);
+  // A takeover has begun, and the search may have seen the shared data.
+  if (usedDataSet()) return undefined;
+  for (const path of written) found.add(path);
+  for (const path of packaged) found.delete(path);
+  const progress: Progress = {
+    queue,
+    found: [...found].sort().slice(0, foundLimit),
+    isSearched: tops.length > 0 && (former.isSearched || queue.length === 0),
+    gap:
+      found.size > foundLimit
+        ? `the list ends at the limit of ${foundLimit} files`
+        : (gap ?? (isNewPass ? undefined : former.gap)),
+  };
+  await saveState('own-copy', progress);
+  if (progress.found.join() !== former.found.join()) await replaceFile(writtenFiles, progress.found.join('\0'), 0o600);
+  const { found: files, isSearched } = progress;
+  const isKept = Object.keys(kept).length > 0;
+  if (files.length > 0 && !isKept) await replaceFile(sinceFile, JSON.stringify(since), 0o600);
+  if (files.length === 0 && isKept && isSearched && tops.length > 0) resetPassiveWrites();
+  return { files: files.slice(0, namedLimit), count: files.length, isSearched, gap: progress.gap };
+}
+
+/** Throws system errors. */
+export function resetPassiveWrites(): void {
+  rmSync(sinceFile, { force: true });
+}
+
+/** The files of xCAT's packages, which have their own check. */
+async function packagedPaths(deadline: Deadline): Promise<string[]> {
+  const former = loadCached<CachedResult<string[]>>('packaged');
+  const current = await cachedByFiles(former, [], async (inputs) => {
+    for (const path of packageDatabases) inputs.watch(path);
+    return (await xcatPackageFiles(deadline)).map(({ path }) => path);
+  });
+  if (current !== former) await saveState('packaged', current);
+  return current.value;
+}
+
+/** Takes directories from the queue and adds those in them, until the time is over. `shift` searches breadth first. */
+function searchSome(queue: string[], { since, isIgnored, slice }: PassiveWritesSearch, take: 'pop' | 'shift') {
+  const mounts = readMounts();
+  const tops = Object.keys(since);
+  const foreign = new Set(
+    tops.flatMap((top) => fileTreeAt(top, mounts).mounts.flatMap((one) => (one.isOwnDisk ? [] : top + one.name))),
+  );
+  const written: string[] = [];
+  let gap: string | undefined;
+  for (let path = queue[take](); path !== undefined; path = slice.passed() ? undefined : queue[take]()) {
+    const place = path;
+    const after = since[tops.find((top) => isBelow(place, [top])) ?? ''] ?? 0;
+    try {
+      const parent = lstatSync(place);
+      // A start leaves an empty file as the mount point of a shared one.
+      if (parent.isSymbolicLink() || (parent.isFile() && parent.size === 0)) continue;
+      for (const file of parent.isDirectory() ? readdirSync(place).map((name) => `${place}/${name}`) : [place]) {
+        const stats = foreign.has(file) ? undefined : lstatSync(file, { throwIfNoEntry: false });
+        const isMeant = stats && (stats.isDirectory() || isWritten(stats, parent, after));
+        if (isMeant && !isIgnored(file) && !isGenerated(file)) (stats.isDirectory() ? queue : written).push(file);
+      }
+    } catch (error) {
+      if (errnoOf(error) !== 'ENOENT') gap ??= `${place} cannot be read (${errnoOf(error)})`;
+    }
+  }
+  return { written, gap };
+}
+
+/** A new owner or SELinux label changes only the ctime. A copy may keep the mtime, and a moved file also its birth time. */
+function isWritten(file: Stats, parent: Stats, after: number): boolean {
+  return file.ctimeMs > after && Math.max(file.mtimeMs, file.birthtimeMs, parent.mtimeMs) > after;
+}

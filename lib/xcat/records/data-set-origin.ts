@@ -1,0 +1,18 @@
+import { ifValid } from '../../host/files/json';
+import type { TypeOf } from '../../host/files/validator';
+import { type JsonRecord, jsonRecord } from './json-record';
+import type { originShape } from './validators';
+
+/** Describes the data when it was first copied, for nodes that join: where it came from, its size, and what it needs of every host. */
+export interface DataSetOrigin extends TypeOf<typeof originShape> {}
+/** The UIDs and GIDs, other than root's, that own files in a tree. */
+export type FileOwners = DataSetOrigin['owners'];
+/** What xCAT's tables say of the management node's interfaces. */
+export type TableInterfaces = DataSetOrigin['interfaces'];
+
+/** A data set that an earlier release created has none. */
+export function dataSetOriginFile(directory: string): JsonRecord<DataSetOrigin> {
+  return jsonRecord(directory, 'origin.json', (value) =>
+    ifValid<DataSetOrigin>(value, { node: 'string', owners: 'object', interfaces: 'object' }),
+  );
+}

@@ -1,0 +1,97 @@
+import type { Accounts } from '../../host/accounts';
+import {
+  absolutePath,
+  address,
+  fields,
+  flag,
+  hostName,
+  line,
+  listOf,
+  mapOf,
+  matching,
+  number,
+  oneOf,
+  optional,
+} from '../../host/files/validator';
+import { databaseEngines } from '../layout';
+
+// The fields of the records that the nodes also send each other. Monitors read these records without this file, and import only its types.
+
+const setId = matching(/^[\w-]+$/);
+export const ownersFields = { users: listOf(number), groups: listOf(number) };
+export const validAccounts = fields<Accounts>({ users: mapOf(number), groups: mapOf(number) });
+export const validAddress = fields({ nic: line, ip: address, prefix: number });
+
+export const versionsFields = {
+  xcatVersion: line,
+  /** The distribution with its major release, such as `debian 12`. Earlier releases did not record it. */
+  distribution: optional(line),
+  /** The version of the database server, as far as its data depends on it; none with SQLite. */
+  databaseVersion: optional(line),
+};
+
+export const manifestShape = fields({
+  /** Version of this layout; another one is refused. */
+  layout: oneOf([1]),
+  /** Identifies this set of data among all shared directories. */
+  set: setId,
+  database: oneOf(databaseEngines),
+  xcatVersion: line,
+  /** The paths whose data is here. */
+  paths: listOf(absolutePath),
+  /** The node whose set-up has not finished it yet. */
+  unfinishedOn: optional(hostName),
+});
+
+export const nodeRecordShape = fields({
+  ...versionsFields,
+  node: hostName,
+  set: setId,
+  /** Where the node sees the shared directory: the group has one value for all nodes. */
+  directory: absolutePath,
+  ip: address,
+  prefix: number,
+  nic: line,
+  hostname: hostName,
+  /** The address and name before a change, until the node's next set-up has corrected its own files. */
+  former: optional(fields({ ip: address, hostname: hostName })),
+  extraVips: optional(
+    listOf(fields({ ip: address, prefix: optional(number), nic: optional(line), hostname: optional(hostName) })),
+  ),
+  database: oneOf(databaseEngines),
+  attach: oneOf(['symlink', 'bind']),
+  /** The storage resource that the group must follow (--after), if one was given. */
+  after: optional(line),
+  /** What the cluster is to mount at the shared directory. */
+  filesystem: optional(fields({ device: line, type: line, options: optional(line) })),
+  nodes: optional(listOf(hostName)),
+  /** The preferred node, and the addresses that show whether a node reaches the network. */
+  prefer: optional(hostName),
+  ping: optional(listOf(line)),
+  /** Whether its set-up was run with --tune-cluster. */
+  tuneCluster: optional(flag),
+  /** The site's own units (--unit). Undefined where the node's xcatha knows neither them nor --share. */
+  units: optional(listOf(fields({ name: line, critical: flag }))),
+  /** The node's local accounts, which map UIDs and GIDs to names, and its own addresses. Earlier releases did not record them. */
+  accounts: optional(validAccounts),
+  addresses: optional(listOf(validAddress)),
+  /** When it joined, in seconds since 1970 by its own clock. Earlier releases did not record it. */
+  joined: optional(number),
+});
+
+export const validInterfaces = fields({
+  /** site.dhcpinterfaces; empty where it is not set. */
+  dhcp: line,
+  /** site.dnsinterfaces, if set. */
+  dns: optional(line),
+  /** networks.mgtifname of the networks that the management node is in. Kea uses them if site.dhcpinterfaces is not set. */
+  networks: listOf(line),
+});
+
+export const originShape = fields({
+  node: hostName,
+  /** How many nodes xCAT defined; undefined if that could not be read. */
+  nodes: optional(number),
+  owners: fields(ownersFields),
+  interfaces: validInterfaces,
+});

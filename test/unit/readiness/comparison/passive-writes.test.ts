@@ -1,0 +1,78 @@
+import { chmodSync, mkdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { type Test, test } from 'tap';
+import { Deadline } from '../../../../lib/ocf/deadline';
+import { findPassiveWrites, writtenFiles } from '../../../../lib/readiness/comparison/passive-writes';
+import { recordAttachedDataSet } from '../../../../lib/xcat/attached-data';
+import { machine } from '../../agents/machine';
+import { minute } from './hosts';
+
+/** A passive node whose files are older than the returned search. */
+function passiveNode(t: Test) {
+  const files = {
+    ...{ '/install/a/old': '', '/install/b/old': '', '/install/postscripts/_ssh/old': '' },
+    '/var/lib/dpkg/info/xcat.md5sums': `${'0'.repeat(32)}  install/postscripts/syslog\n`,
+    '/run/xcatha-compare/clock': '',
+    '/var/lib/xcatha/set.json': '',
+  };
+  machine(t, { files });
+  const tick = () => {
+    writeFileSync('/run/xcatha-compare/clock', 'x');
+    return statSync('/run/xcatha-compare/clock').ctimeMs;
+  };
+  const since = tick();
+  while (tick() === since);
+  return (slice = minute()) =>
+    findPassiveWrites({ since: { '/install': since }, isIgnored: () => false, slice }, minute());
+}
+
+test('a write on the passive node is reported until the file is deleted, even with an old mtime', async (t) => {
+  const search = passiveNode(t);
+  t.same(await search(), { files: [], count: 0, isSearched: true, gap: undefined });
+  mkdirSync('/install/new');
+  writeFileSync('/install/new/a.rpm', '');
+  utimesSync('/install/new/a.rpm', 1, 1);
+  writeFileSync('/install/a/old', 'edited');
+  t.same((await search()).files, ['/install/a/old', '/install/new/a.rpm']);
+  t.equal(readFileSync(writtenFiles, 'utf8'), '/install/a/old\0/install/new/a.rpm');
+  rmSync('/install/new/a.rpm');
+  t.same((await search()).files, ['/install/a/old']);
+});
+
+test("files from xCAT's packages, and mode changes, are not reported", async (t) => {
+  const search = passiveNode(t);
+  writeFileSync('/install/postscripts/syslog', '');
+  writeFileSync('/install/postscripts/_ssh/authorized_keys', '');
+  chmodSync('/install/b/old', 0o600);
+  t.equal((await search()).count, 0);
+});
+
+test('a search that reaches its deadline resumes in later runs, and reports when it is complete', async (t) => {
+  const search = passiveNode(t);
+  writeFileSync('/install/a/new', '');
+  const runs = [];
+  while (!runs.at(-1)?.isSearched && runs.length < 10) runs.push(await search(Deadline.in(0)));
+  t.equal(runs.length, 4, 'one directory in each');
+  t.same(runs.at(-1).files, ['/install/a/new']);
+});
+
+test('a new file in the top directory is found while a search is still in progress', async (t) => {
+  const search = passiveNode(t);
+  await search(Deadline.in(0));
+  writeFileSync('/install/new.iso', '');
+  t.match(await search(Deadline.in(0)), { files: ['/install/new.iso'], isSearched: false });
+});
+
+test('no search runs while the shared data is attached', async (t) => {
+  const search = passiveNode(t);
+  recordAttachedDataSet('xcat-shareddata', { directory: '/shared', attachments: [] });
+  t.equal(await search(), undefined);
+});
+
+test('a file that was found is still reported after a later set-up and a reboot', async (t) => {
+  const search = passiveNode(t);
+  writeFileSync('/install/a/new', '');
+  await search();
+  rmSync('/run/xcatha-compare/own-copy.json');
+  const later = { since: { '/install': Date.now() + 60_000 }, isIgnored: () => false, slice: minute() };
+  t.same((await findPassiveWrites(later, minute())).files, ['/install/a/new']);
+});

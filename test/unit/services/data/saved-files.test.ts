@@ -1,0 +1,12 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'tap';
+import { savedFiles } from '../../../../lib/services/data/saved-files';
+import { sourceTree } from '../../support';
+
+test('xcatha-carry.path watches exactly the files of the saved state', async (t) => {
+  const unit = readFileSync(join(sourceTree, 'packaging/units/xcatha-carry.path'), 'utf8');
+  const inUnit = [...unit.matchAll(/^PathChanged=(.*)$/gm)].map(([, path]) => path);
+  const inTable = savedFiles.flatMap(({ paths = [], watched = paths }) => watched);
+  t.strictSame(inUnit.sort(), inTable.sort());
+});
