@@ -94,9 +94,9 @@ async function readCluster(): Promise<[cib: Cib, self: string]> {
  * it in the level.
  */
 async function hazard(target: string, action: 'off' | 'reboot'): Promise<string | undefined> {
-  const { whyRefuseFencing } = await import('../lib/pacemaker/fencing/arbiter-refusal.js');
+  const { refusalCause } = await import('../lib/pacemaker/fencing/arbiter-refusal.js');
   const [cib, self] = await readCluster();
-  return whyRefuseFencing(cib, {
+  return refusalCause(cib, {
     target,
     self,
     action,

@@ -9,7 +9,7 @@ import { ReturnCode } from '../lib/ocf/return-codes';
 import { pacemakerRuns } from '../lib/pacemaker/installation';
 import {
   attachOutcome,
-  diskFullOutcome,
+  enospcOutcome,
   probeWrite,
   refillReserve,
   stalledStorageOutcome,
@@ -217,7 +217,7 @@ async function examine(set: AttachedData, values: Values, action: ActionContext)
   const [paths, renewed] = await Promise.allSettled([attachOutcome(set, context.depth), renewal]);
   if (paths.status === 'rejected') throw paths.reason;
   // On a copy-on-write file system, such as that of a filer with snapshots, even renewing the record needs free space.
-  if (renewed.status === 'rejected') return diskFullOutcome(renewed.reason);
+  if (renewed.status === 'rejected') return enospcOutcome(renewed.reason);
   const outcome = paths.value.reason ? paths.value : (stillLocalPathOutcome(set, values.shares) ?? paths.value);
   if (context.depth < 10) return outcome;
   await requireOwnership(set.directory, me, context.deadline);

@@ -9,14 +9,7 @@ import { writersOf } from './host/programs/writers';
 import { Deadline } from './ocf/deadline';
 import { noLog } from './ocf/log';
 import { startService } from './services/actions/start-service';
-import {
-  catalogue,
-  isClusterManaged,
-  managedUnits,
-  type ServiceName,
-  serviceNames,
-  unitsOf,
-} from './services/catalogue';
+import { catalogue, groupUnits, isClusterManaged, type ServiceName, serviceNames, unitsOf } from './services/catalogue';
 import { siteConfigurations } from './services/data/site-configuration';
 import { engineOf } from './xcat/cfgloc';
 import { databaseInUse, type SiteTable } from './xcat/client';
@@ -72,7 +65,7 @@ export function stoppedHostUnits(): string[] {
 
 /** All units that would bring the management node up at boot. */
 export function bootUnits(database: DatabaseEngine): string[] {
-  return [...databaseFor(database).bootUnits(), ...managedUnits()];
+  return [...databaseFor(database).bootUnits(), ...groupUnits()];
 }
 
 /**

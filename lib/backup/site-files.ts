@@ -11,7 +11,7 @@ import { messageOf } from '../ocf/failure';
 import type { StepIo } from '../runner/step';
 import { ownWebConfiguration } from '../services/web-configuration';
 import { type MissingFile, neededFiles } from '../xcat/files/missing';
-import { unrelatedMounts } from '../xcat/files/table-files';
+import { outsideMounts } from '../xcat/files/table-files';
 import { credentialHomes } from '../xcat/files/users';
 import type { Manifest } from '../xcat/records/manifest';
 import type { TableRows } from '../xcat/references/rows';
@@ -41,7 +41,7 @@ export async function saveSiteFiles(
   const layout = {
     ...paths,
     directory,
-    foreign: unrelatedMounts(directory),
+    foreign: outsideMounts(directory),
     destination: realpathSync(dirname(target)),
   };
   const homes = await credentialHomes(tables, layout.foreign, warn);

@@ -2,7 +2,7 @@ import { resourceDefinitions, vip } from '../cluster/configuration/resources';
 import { latestOperation, type OperationRecord, operations } from '../cluster/state/history';
 import { type ClusterLog, clusterLog, mergeHistory } from '../cluster/state/log';
 import { type Finding, mergeFindings, ok, warning } from '../findings/finding';
-import { type Command, guardedCommand, type Remedy, remedy } from '../findings/remedy';
+import { type Command, onlyIf, type Remedy, remedy } from '../findings/remedy';
 import { shortName } from '../host/names/hosts-file';
 import { shellWord } from '../host/programs/shell-word';
 import { daemonTimeZone } from '../host/time-zone';
@@ -159,7 +159,7 @@ function stuckBootFindings({ nodes, backAt, isRecent }: StuckBoots): Finding[] {
 function resetCommand(range: string): Command {
   const ask = `status=$(nodels ${range} nodelist.status) && ports=$(nodestat ${range})`;
   const isStuck = `! echo "$status" | grep -qvE ': (${earlyBootStatuses.join('|')})$' && ! echo "$ports" | grep sshd`;
-  return guardedCommand(`${ask} && ${isStuck}`, `rpower ${range} boot`, 'some have advanced, see xcatha-setup status');
+  return onlyIf(`${ask} && ${isStuck}`, `rpower ${range} boot`, 'some have advanced, see xcatha-setup status');
 }
 
 function commandsFor(nodes: readonly StuckNode[], commandFor: (range: string) => Command): Remedy {

@@ -4,12 +4,7 @@ import { type Format, render } from '../cluster/configuration/render';
 import { type GroupOptions, optionProblems } from '../cluster/configuration/resources';
 import { fileSystemOf, fileSystemProblems, readStorage, type Storage } from '../cluster/configuration/storage';
 import { plannedFencing } from '../cluster/fencing/plan';
-import {
-  exposedSecretWarnings,
-  fenceProblems,
-  parseFenceOption,
-  strippedValueWarnings,
-} from '../cluster/fencing/request';
+import { exposedSecretWarnings, fenceProblems, parseFenceArg, strippedValueWarnings } from '../cluster/fencing/request';
 import { inspectDevice } from '../cluster/fencing/traits';
 import { resolveStorage } from '../cluster/state/storage';
 import { features } from '../features/features';
@@ -98,7 +93,7 @@ async function storageOf(text: string): Promise<Storage> {
  * because levels that omitted the cluster's existing devices would disable those.
  */
 async function fencingToGenerate(texts: readonly string[]) {
-  const requested = texts.map(parseFenceOption);
+  const requested = texts.map(parseFenceArg);
   if (requested.length === 0) return { fences: [], existing: defaultFencing };
   const fences = await Promise.all(requested.map(async (fence) => ({ ...fence, traits: await inspectDevice(fence) })));
   const live = await queryCib().then(readFencing, () => defaultFencing);

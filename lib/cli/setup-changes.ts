@@ -8,7 +8,7 @@ import type { SetupOptions } from '../options';
 import { outdatedNodesText, pendingNodes, waitsForOtherNodes } from '../runner/membership';
 import { Refusal, XcatMissing } from '../runner/refusal';
 import { hasWork, performPlan } from '../runner/runner';
-import { StepPlan, type StoragePreparation } from '../runner/step';
+import { type PreparationStep, StepPlan } from '../runner/step';
 import { hasNoComputeNodes, installMissingXcat, installTitle, type PreparedSetup, prepare } from '../setup/setup';
 import { usedDataSet } from '../xcat/attached-data';
 import { installCommand } from '../xcat/installation';
@@ -55,7 +55,7 @@ function installation(words: readonly string[]): PlannedChange {
   };
 }
 
-function preliminaryStep(step: StoragePreparation, directory: string): PlannedChange {
+function preliminaryStep(step: PreparationStep, directory: string): PlannedChange {
   const { id, node, conclusion, finding } = step;
   const rest = conclusion ?? `the remaining steps are planned after ${directory} is mounted`;
   const { warnings = [] } = finding;

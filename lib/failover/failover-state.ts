@@ -56,7 +56,7 @@ export function conflictingMoves({ node, others }: FailoverState, direction: Fai
 }
 
 /** Whether there is nothing to do: all resources run on this node (activate), or none does (deactivate). */
-export function isInTargetState({ node, situation }: FailoverState, direction: FailoverAction): boolean {
+export function isAlreadyDone({ node, situation }: FailoverState, direction: FailoverAction): boolean {
   if (direction === 'activate') return situation.activeNode === node;
   return situation.resources.every((resource) => !resource.nodes.includes(node));
 }

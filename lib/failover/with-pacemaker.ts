@@ -23,13 +23,7 @@ import {
   requireNoConcurrentMove,
   requireNoOtherMove,
 } from './constraint';
-import {
-  conflictingMoves,
-  destinations,
-  type FailoverState,
-  isInTargetState,
-  readFailoverState,
-} from './failover-state';
+import { conflictingMoves, destinations, type FailoverState, isAlreadyDone, readFailoverState } from './failover-state';
 import { requireFreeSpace } from './free-space';
 import { failedStopsAndFencing, newFailures, requireNoFailedStop } from './incidents';
 import { requireServicesOn } from './missing-services';
@@ -64,7 +58,7 @@ export async function planWithPacemaker(
     }
     return standing;
   };
-  if (isInTargetState(found, direction)) {
+  if (isAlreadyDone(found, direction)) {
     requireNoOtherMove(conflictingMoves(found, direction));
     return { parameters, plan: cleared, currentState: standing, execute: clearLeftovers };
   }

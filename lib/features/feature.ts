@@ -13,7 +13,7 @@ import { printable } from '../ocf/parameters';
 import type { Options, OptionTexts, SetupOptions } from '../options';
 import type { Cib } from '../pacemaker/cib';
 import type { SharedDirectoryInfo } from '../runner/relay/protocol';
-import type { SetupContext, StoragePreparation } from '../runner/step';
+import type { PreparationStep, SetupContext } from '../runner/step';
 import type { NodeRecord } from '../xcat/records/node-record';
 
 /**
@@ -79,7 +79,7 @@ export interface ProvidedStorage {
   /** The problem to report if the directory holds no data set. */
   readonly emptyProblem: Message | undefined;
   /** @throws Refusal. */
-  preliminaryStep(log: Log): Promise<StoragePreparation>;
+  preliminaryStep(log: Log): Promise<PreparationStep>;
 }
 
 /** The message for the value `text` of an option, if there is a `problem` with it. */

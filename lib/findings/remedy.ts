@@ -106,7 +106,7 @@ function hostOf(step: Step | undefined): string | undefined {
 }
 
 /** A command that may be pasted much later, or elsewhere. Unless the shell command `test` succeeds, it only prints `otherwise`, and fails. */
-export function guardedCommand(test: string, command: string, otherwise: string): Command {
+export function onlyIf(test: string, command: string, otherwise: string): Command {
   return { command: `if ${test}; then ${command}; else echo ${shellWord(`not done: ${otherwise}`)}; false; fi` };
 }
 
@@ -116,7 +116,7 @@ export function nodeNameCondition(node: string): string {
 }
 
 export function onlyOnNode(node: string, command: string): Command {
-  return { ...guardedCommand(nodeNameCondition(node), command, `this is for ${node}`), host: node };
+  return { ...onlyIf(nodeNameCondition(node), command, `this is for ${node}`), host: node };
 }
 
 export const reasonsPage = '/usr/share/doc/xcatha/docs/exit-reasons.md';
@@ -128,16 +128,12 @@ export const isActiveCondition = 'xcatha-failover --is-active';
 /** For a command that overwrites `paths`, which are shell words. It first copies them to a new directory in /root. */
 export function savingFirst(paths: string, command: string, test = isActiveCondition): Command {
   const save = `cp -aH ${paths} "$(mktemp -d /root/xcat-before.XXXXXX)"`;
-  return guardedCommand(test, `${save} && ${command}`, 'this is for the active node');
+  return onlyIf(test, `${save} && ${command}`, 'this is for the active node');
 }
 
 /** For a command that treats `node` as gone. It also refuses if the cluster does not answer. */
 export function onlyIfGone(node: string, command: string): Command {
-  return guardedCommand(
-    `crm_node --partition | grep -qvE ${shellWord(`(^| )${node}( |$)`)}`,
-    command,
-    `${node} may be back`,
-  );
+  return onlyIf(`crm_node --partition | grep -qvE ${shellWord(`(^| )${node}( |$)`)}`, command, `${node} may be back`);
 }
 
 /** A remedy as one line, for JSON, logs and exit reasons, with its actions as commands of one shell. */

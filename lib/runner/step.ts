@@ -225,7 +225,7 @@ export function plannedAddresses({ address, hostname, extraVips }: SetupContext)
 }
 
 /** A step that makes the shared directory visible on this node. The other steps depend on what is there, and are planned afterwards. */
-export interface StoragePreparation {
+export interface PreparationStep {
   readonly id: string;
   readonly title: string;
   readonly finding: StepPlan;

@@ -4,7 +4,7 @@ import { ifValid } from '../host/files/json';
 import { checkSizeLimit } from '../host/files/local-file';
 import { hostsFile, namesInLine, parseHostsLine } from '../host/names/hosts-file';
 import { lineMatcher, reinsertLines, withLinesAppended, withoutLines } from '../host/names/line-edits';
-import { editLatin1File, isMarker, readLatin1File, withBlockFirst, withoutBlock } from '../host/names/text-block';
+import { editLatin1, isMarker, readLatin1, withBlockFirst, withoutBlock } from '../host/names/text-block';
 import { writersOf } from '../host/programs/writers';
 import { type Deadline, waitUntil } from '../ocf/deadline';
 import { looksGenerated, mayBeGenerated, nodeLineMatcher } from './makehosts-lines';
@@ -40,7 +40,7 @@ interface HostsRecord {
 /** The text of /etc/hosts. */
 export function readHostsFile(): string {
   checkSizeLimit(hostsFile, statSync(hostsFile, { throwIfNoEntry: false })?.size ?? 0, sizeLimitMiB);
-  return readLatin1File(hostsFile) ?? '';
+  return readLatin1(hostsFile) ?? '';
 }
 
 /** Returns the text of /etc/hosts once no program is writing it, because makehosts empties the file first. */
@@ -82,7 +82,7 @@ export async function installSavedLines({
     hidden: record.hidden && union(record.hidden, hidden),
     restored: union(earlier?.restored ?? [], restored),
   });
-  await editLatin1File(hostsFile, (text) => {
+  await editLatin1(hostsFile, (text) => {
     const own = withoutRestored(text, earlier);
     const rest = own && withoutLines(own, hidden);
     return restored.length > 0 ? withBlockFirst(rest, blockOwner, restored) : rest;
@@ -135,7 +135,7 @@ export function hasNewLines(): boolean {
 
 /** Removes and appends lines, without a record. */
 export function editHostsPermanently(removed: readonly string[], added: readonly string[]): Promise<void> {
-  return editLatin1File(hostsFile, (text = '') => withLinesAppended(withoutLines(text, removed), added));
+  return editLatin1(hostsFile, (text = '') => withLinesAppended(withoutLines(text, removed), added));
 }
 
 /**
@@ -145,10 +145,10 @@ export function editHostsPermanently(removed: readonly string[], added: readonly
 export async function removeSavedLines(saved?: readonly string[]): Promise<void> {
   removeTemporaryFile(hostsRecord);
   const recorded = recordedHosts();
-  if (recorded === undefined) return editLatin1File(hostsFile, withoutRestored);
+  if (recorded === undefined) return editLatin1(hostsFile, withoutRestored);
   const record = afterMakehosts(recorded);
   const text = repairedText(recorded) ?? hostsText(recorded);
-  await editLatin1File(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
+  await editLatin1(hostsFile, () => withoutNodeLines(text, record, safeToRemove(saved, record.nodes)));
   rmSync(hostsRecord, { force: true });
 }
 

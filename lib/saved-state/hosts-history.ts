@@ -74,7 +74,7 @@ export async function outdatedLines(
   const hosts = Object.values(history.hosts);
   const candidates = unsaved.filter((line) => {
     const entry = parseHostsLine(line);
-    return entry !== undefined && !hosts.some((host) => isHostSpecificEntry(entry, host));
+    return entry !== undefined && !hosts.some((host) => isHostOnly(entry, host));
   });
   const former = new Set(history.lines);
   // A host's first start may find generated lines that predate the history. Later ones were added by hand, because makehosts needs xcatd.
@@ -159,7 +159,7 @@ const fromMac = /^fe80::[\da-f]+:[\da-f]*ff:fe[\da-f]{2}:[\da-f]+$/i;
 const hostName = /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i;
 
 /** Whether an entry stays behind when the management node moves: it is about this host, is common to all hosts, or has an invalid name. */
-export function isHostSpecificEntry({ address, names }: HostsLine, own: OwnNames): boolean {
+export function isHostOnly({ address, names }: HostsLine, own: OwnNames): boolean {
   if ((everyHosts.test(address) && !fromMac.test(address)) || own.addresses.includes(address)) return true;
   return names.some((name) => !hostName.test(name) || own.names.includes(name.toLowerCase()));
 }

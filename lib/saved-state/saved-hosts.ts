@@ -14,14 +14,7 @@ import {
   recordNodes,
   runMakehostsRecorded,
 } from './hosts-entries';
-import {
-  extendHistory,
-  historyFileName,
-  isHostSpecificEntry,
-  type OwnNames,
-  outdatedLines,
-  ownNames,
-} from './hosts-history';
+import { extendHistory, historyFileName, isHostOnly, type OwnNames, outdatedLines, ownNames } from './hosts-history';
 import { nodeLineMatcher } from './makehosts-lines';
 import type { SavedState } from './saved-state';
 
@@ -141,7 +134,7 @@ function asLines(value: unknown): string[] | undefined {
 export function linesToSave(text: string, own: OwnNames): string[] {
   return textLines(text).filter((line) => {
     const entry = parseHostsLine(line);
-    return entry !== undefined && !isHostSpecificEntry(entry, own);
+    return entry !== undefined && !isHostOnly(entry, own);
   });
 }
 
@@ -154,7 +147,7 @@ export function linesToAdd(text: string, saved: readonly string[], own: OwnNames
   const known = new Set(ownEntries.flatMap((entry) => entry.names.map((name) => keyOf(entry, name))));
   return saved.flatMap((line) => {
     const entry = isHere(line) ? undefined : parseHostsLine(line);
-    if (!entry || isHostSpecificEntry(entry, own)) return [];
+    if (!entry || isHostOnly(entry, own)) return [];
     const lacking = entry.names.filter((name) => !known.has(keyOf(entry, name)));
     if (lacking.length === entry.names.length) return [line];
     return lacking.length > 0 ? [`${entry.address} ${lacking.join(' ')}`] : [];

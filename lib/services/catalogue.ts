@@ -60,7 +60,7 @@ export function isClusterManaged(name: ServiceName): boolean {
 }
 
 /** Returns the installed units that belong to the management node, in start order. */
-export function managedUnits(): string[] {
+export function groupUnits(): string[] {
   return serviceNames.filter(isClusterManaged).flatMap(unitsOf);
 }
 

@@ -12,7 +12,7 @@ import { type ClusterAccess, queryCib, runToolOk, waitForIdleCluster } from '../
 import { type Cib, fencingState, primitives } from '../pacemaker/cib';
 import { fenceId, hasWatchdog } from '../pacemaker/fencing/devices';
 import { performUnjournaled } from '../runner/runner';
-import { StepPlan, type StoragePreparation } from '../runner/step';
+import { type PreparationStep, StepPlan } from '../runner/step';
 
 /** Longer than any storage resource takes to start. */
 const startMs = 900_000;
@@ -21,10 +21,7 @@ const startMs = 900_000;
  * Returns a step that configures fencing first, because Pacemaker starts the --after resource only once there is a fencing device or
  * fencing is disabled.
  */
-export async function preliminaryFencingStep(
-  options: SetupOptions,
-  { cib, node }: Cluster,
-): Promise<StoragePreparation> {
+export async function preliminaryFencingStep(options: SetupOptions, { cib, node }: Cluster): Promise<PreparationStep> {
   const { after, fencing, nodes } = options;
   const requested = requestedDevices(options, hasWatchdog(cib));
   const { fences } = await examineFencing(cib, { fences: requested, noFencing: !fencing, nodes });

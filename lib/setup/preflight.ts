@@ -47,13 +47,13 @@ import {
   withoutRemovedNodes,
 } from '../inspection/rules/node-mismatches';
 import {
-  activeNotSetUpProblem,
   dataSetMismatch,
   interfaceStateProblem,
   netmaskWarning,
   nodeNamesProblem,
   nodeRunningGroup,
   notMountedProblem,
+  notSetUpProblem,
   vipPlacementProblem,
 } from '../inspection/rules/prerequisites';
 import { exportsFinding, namedVariantFinding } from '../inspection/rules/services';
@@ -72,7 +72,7 @@ import { OwnerLease } from '../runner/owner-lease';
 import { Refusal, refusalFor, refuseProblems, XcatMissing } from '../runner/refusal';
 import { askForSharedDirectory } from '../runner/relay/active-node';
 import type { SharedDirectoryInfo } from '../runner/relay/protocol';
-import type { SetupContext, StoragePreparation } from '../runner/step';
+import type { PreparationStep, SetupContext } from '../runner/step';
 import { notInstalledReason } from '../xcat/installation';
 import { configuredAttachments, standardPaths } from '../xcat/layout';
 import type { OwnAddress } from '../xcat/records/node-record';
@@ -136,7 +136,7 @@ export async function preflight(
   options: SetupOptions,
   earlier: Journal | undefined,
   log: Log,
-): Promise<SetupContext | StoragePreparation> {
+): Promise<SetupContext | PreparationStep> {
   const relayed = await askForSharedDirectory(options);
   const deadline = Deadline.in(lookMs);
   const site = setupFactQueries(deadline, options);
@@ -383,7 +383,7 @@ async function checkStorage(member: Member, { after, attach, filesystem }: Resol
   problems.add(databaseProblem(options, manifest));
   if (member.isUnattached) {
     const attached = valueOrSkip(await site.paths()).flatMap(({ path, state }) => (state === 'attached' ? [path] : []));
-    problems.add(activeNotSetUpProblem(attached, directory, cluster));
+    problems.add(notSetUpProblem(attached, directory, cluster));
   }
 }
 

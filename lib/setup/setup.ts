@@ -16,7 +16,7 @@ import { Interrupted, Refusal, SetupFailure } from '../runner/refusal';
 import type { Reporter } from '../runner/reporter';
 import { isManagedByCluster, rollbackProblem } from '../runner/rollback-safety';
 import { type CheckedStep, checkPlan, performUnjournaled, plannedWarnings, undoSteps } from '../runner/runner';
-import type { SetupContext, Step, StoragePreparation } from '../runner/step';
+import type { PreparationStep, SetupContext, Step } from '../runner/step';
 import { assumedPlatformText } from '../services/assumed-platform';
 import { installXcat, notInstalledReason } from '../xcat/installation';
 import { preflight } from './preflight';
@@ -84,7 +84,7 @@ export async function prepare(
   options: SetupOptions,
   planOf: PlanBuilder,
   log: Log,
-): Promise<PreparedSetup | StoragePreparation> {
+): Promise<PreparedSetup | PreparationStep> {
   const earlier = journalHere(planOf);
   if (earlier?.unfinished && earlier.options.retire) {
     const advice = remedy`continue it: ${{ command: 'xcatha-setup retire' }}; or undo it first: ${undoRun}`;

@@ -38,9 +38,7 @@ const writtenLimitMs = 20_000;
 /** Tries to write to the storage, and returns "degraded" if it is full. @throws Failure `storage-*`. */
 export async function probeWrite(directory: string, deadline: Deadline): Promise<Outcome | undefined> {
   const storage = sharedStorage(directory, deadline, writtenLimitMs);
-  return storage
-    .perform({ op: 'probe', directory: recordsDirectory(directory) })
-    .then(() => undefined, diskFullOutcome);
+  return storage.perform({ op: 'probe', directory: recordsDirectory(directory) }).then(() => undefined, enospcOutcome);
 }
 
 /**
@@ -59,7 +57,7 @@ export async function stalledStorageOutcome(error: unknown, directory: string, d
 }
 
 /** A full disk is only "degraded": another node would find it full too. Throws any other error. */
-export function diskFullOutcome(error: unknown): Outcome {
+export function enospcOutcome(error: unknown): Outcome {
   if (!(error instanceof Failure && error.id === 'storage-full')) throw error;
   return { code: ReturnCode.degraded, id: error.id, reason: error.message };
 }

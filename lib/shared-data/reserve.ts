@@ -161,12 +161,7 @@ export async function maintainReserve(
  * On ext4, root can fill the disk beyond the point where other accounts get "no space left", by 5 % of its size: far more than the reserve
  * gives back. So the database's group is allowed root's blocks, until the file system is unmounted. @throws Failure `storage-hung`.
  */
-export async function grantReservedBlocks(
-  directory: string,
-  account: string,
-  deadline: Deadline,
-  log: Log,
-): Promise<void> {
+export async function setReservedGid(directory: string, account: string, deadline: Deadline, log: Log): Promise<void> {
   const gid = localAccounts().groups[account];
   const mountPoint = resolveMount(readMounts(), directory)?.mountPoint;
   if (gid === undefined || mountPoint === undefined) return;

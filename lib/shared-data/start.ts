@@ -13,7 +13,7 @@ import { configurationDirectory, type DatabaseEngine, standardPaths } from '../x
 import { localSetId } from '../xcat/records/local-data-set';
 import { addToManifest, type Manifest, manifestFile } from '../xcat/records/manifest';
 import { actionOwnerId } from './owner';
-import { type DiskSpace, grantReservedBlocks, maintainReserve, measureSpace, needsReservedBlocks } from './reserve';
+import { type DiskSpace, maintainReserve, measureSpace, needsReservedBlocks, setReservedGid } from './reserve';
 import { detachPaths } from './stop';
 
 // The steps of xcat-shareddata's start.
@@ -120,7 +120,7 @@ export async function prepareDiskSpace(
   // Only create the reserve here. The monitor refills an existing one.
   if (room.reserveBytes === 0) await maintainReserve(directory, room, database, deadline);
   if (serverAccount === undefined || !needsReservedBlocks(room, database)) return;
-  await grantReservedBlocks(directory, serverAccount, deadline, log);
+  await setReservedGid(directory, serverAccount, deadline, log);
 }
 
 /** Attaches all paths, or none. xcatd and the database keep the files open that they started with, so they are stopped first. */

@@ -11,8 +11,8 @@ import { databaseEngines, isDatabaseServerPath } from '../xcat/layout';
 import { forgetListings, hasListing } from '../xcat/records/listings';
 import { dropListing } from './changed-files';
 import { type Copy, flushStorage, isFile, type Mirror, mirrorTree } from './copy';
-import { localMergeTarget, mergeNewChanges } from './switch/merge-changes';
-import { awaitWriters, listWriters, requireNoWriters, writersText, writerWaitMs } from './switch/writers';
+import { localTarget, mergeNewChanges } from './switch/merge-changes';
+import { awaitWriters, listWriters, requireNoWriters, waitLimitMs, writersText } from './switch/writers';
 
 // Brings shared data back to this node's own disk, for a removal and the retirement of a share.
 
@@ -50,11 +50,11 @@ function swap(path: string): string | undefined {
 /** Puts the staged copy in place, with what was written to either side since it was listed. */
 export async function swapIntoPlace(path: string, source: string | undefined, io: StepIo): Promise<void> {
   const former = swap(path);
-  if (source !== undefined) await mergeNewChanges(source, fileTreeAt(source), localMergeTarget(path, io.warn));
+  if (source !== undefined) await mergeNewChanges(source, fileTreeAt(source), localTarget(path, io.warn));
   if (former !== undefined && !isFile(former) && hasListing(path)) {
     // The old content has been visible since the path was detached.
-    const staying = await awaitWriters(() => listWriters([former]), writerWaitMs.outage, io);
-    await mergeNewChanges(path, fileTreeAt(former), { ...localMergeTarget(path, io.warn), isOutdated: true });
+    const staying = await awaitWriters(() => listWriters([former]), waitLimitMs.outage, io);
+    await mergeNewChanges(path, fileTreeAt(former), { ...localTarget(path, io.warn), isOutdated: true });
     if (staying.length > 0) io.warn(`${writersText(staying)}: after it exits, copy what it wrote to ${path}`);
   }
   forgetListings([path, source ?? path]);
@@ -98,9 +98,9 @@ export function skippedMountWarnings(attachment: SharedPath, keptIn = attachment
 export async function updateInPlace(attachment: SharedPath, set: string, io: StepIo): Promise<void> {
   const { path, source } = attachment;
   if (hasListing(path))
-    await requireNoWriters(() => listWriters([path]).filter(({ link }) => link !== 'cwd'), writerWaitMs.outage, io);
+    await requireNoWriters(() => listWriters([path]).filter(({ link }) => link !== 'cwd'), waitLimitMs.outage, io);
   await mergeNewChanges(path, fileTreeAt(path), {
-    ...localMergeTarget(path, io.warn),
+    ...localTarget(path, io.warn),
     target: source,
     isOutdated: true,
   });

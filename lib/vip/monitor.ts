@@ -1,7 +1,7 @@
 import { uptimeSeconds } from '../host/clock';
 import { currentHostname, isHostnamePinned } from '../host/names/hostname';
 import { isApplied, missingSettingText } from '../host/names/name-service';
-import { addressesText, isOnActiveInterface, nicAddresses } from '../host/network/addresses';
+import { ipListText, isOnActiveInterface, nicAddresses } from '../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../host/network/interfaces';
 import type { ActionContext, Outcome } from '../ocf/agent';
 import type { ReasonId } from '../ocf/exit-reasons';
@@ -54,7 +54,7 @@ export async function addressProblem(
         `another host has claimed ${ip} on ${held.nic} (duplicate address detection failed)`,
       );
     const expected = `expected only /${prefix ?? held.prefix} on ${nic ?? held.nic}`;
-    throw new Failure('vip-elsewhere', `${addressesText(places)}, ${expected}`);
+    throw new Failure('vip-elsewhere', `${ipListText(places)}, ${expected}`);
   }
   if (!checkLink || linkState(held.nic) === 'up') return undefined;
   return notRunning('link-down', `interface ${held.nic} of ${ip} has no link; check its cable and switch`);

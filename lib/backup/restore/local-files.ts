@@ -13,7 +13,7 @@ import { Deadline } from '../../ocf/deadline';
 import { messageOf } from '../../ocf/failure';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { webDirectories } from '../../services/web-configuration';
-import { unrelatedMounts } from '../../xcat/files/table-files';
+import { outsideMounts } from '../../xcat/files/table-files';
 import { homesOf } from '../../xcat/files/users';
 import { systemPaths } from '../selection';
 import { restoreDetails } from './files';
@@ -116,7 +116,7 @@ function limitsOf(context: SetupContext): ProtectedPaths {
   const isSameXcat = restoreDetails(context).backup?.versions.xcatVersion === versions.xcatVersion;
   return {
     fixed: [...systemPaths.filter((path) => path !== '/opt/xcat' || !isSameXcat), '/usr/share', ...webDirectories],
-    skipped: [...unrelatedMounts(directory), ...attachments.map(({ path }) => path)],
+    skipped: [...outsideMounts(directory), ...attachments.map(({ path }) => path)],
   };
 }
 

@@ -49,7 +49,7 @@ interface Notes extends CibEdits {
 }
 
 /** The model to load into this cluster, and how it differs from the current CIB. `isNew`: the group is not registered yet. */
-export type ReconciledModel = ReturnType<typeof reconcile>;
+export type MergedModel = ReturnType<typeof reconcile>;
 
 /**
  * Merges the administrator's settings on our objects into the model. Once registered, meta attributes and the times and attributes of

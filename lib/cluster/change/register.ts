@@ -13,7 +13,7 @@ import { examineFencing, type FencingRequest, verifyStoredDevices } from '../fen
 import { optInCluster, registeredParameters } from '../state/group';
 import { resolveStorage, usesMasterRole } from '../state/storage';
 import { applyPatch, backUpCib, type Draft, deleteElements, draftPatch, merge, verifyDraft } from './draft';
-import { type ReconciledModel, reconcile } from './reconcile';
+import { type MergedModel, reconcile } from './reconcile';
 
 /** What is to be registered. */
 export interface RegistrationRequest
@@ -144,12 +144,7 @@ export function requireSymmetricCluster(cib: Cib): void {
  * Loads the model into the draft. A new group is created with the site's cluster shell, which applies its own checks. An existing one is
  * always changed with cibadmin, which merges: the shells replace whole objects, and would drop what an administrator has added.
  */
-async function load(
-  carried: ReconciledModel,
-  shell: CibTool,
-  draft: Draft,
-  templates: string | undefined,
-): Promise<void> {
+async function load(carried: MergedModel, shell: CibTool, draft: Draft, templates: string | undefined): Promise<void> {
   // A merge would leave attributes of the old constraint on the new one, such as its role.
   await deleteElements(carried.outdated, draft.access);
   for (const xml of carried.merges) await merge(draft, xml);

@@ -61,7 +61,7 @@ export function fenceProblems({ fences = [], sbd, fencing }: FenceOptions): stri
  * @throws Failure `bad-option` (2) for a syntax error, a file that is unreadable or that others can read, or a value that the CIB cannot
  * hold.
  */
-export function parseFenceOption(text: string): FenceDeviceSpec {
+export function parseFenceArg(text: string): FenceDeviceSpec {
   const parsed = parseFence(text);
   if (typeof parsed === 'string') throw new Failure('bad-option', `--fence ${text.split(':')[0]}: ${parsed}`);
   const params = Object.entries(parsed.params).map(([key, given]) => {
@@ -157,5 +157,5 @@ export function sbdDeviceSpec(read: (file: string) => string | undefined = readT
  */
 export function requestedDevices({ fences = [], sbd }: FenceOptions, hasWatchdog = false): FenceDeviceSpec[] {
   const needsDevice = sbd && !(hasWatchdog && sbdDisks().length === 0);
-  return [...fences.map(parseFenceOption), ...(needsDevice ? [sbdDeviceSpec()] : [])];
+  return [...fences.map(parseFenceArg), ...(needsDevice ? [sbdDeviceSpec()] : [])];
 }

@@ -1,5 +1,5 @@
 import { type Finding, problem } from '../../findings/finding';
-import { guardedCommand, remedy, undoRun } from '../../findings/remedy';
+import { onlyIf, remedy, undoRun } from '../../findings/remedy';
 import { type Network, sameIp, sameNetwork } from '../../host/network/ip-address';
 import { shellWord } from '../../host/programs/shell-word';
 import { bootId } from '../../host/run-state';
@@ -57,7 +57,7 @@ export function setupModeProblem(record: DrbdRecord | undefined, candidate: Node
   if (isRegistered || (first === node ? (ownSet ?? begunSet) === set : isReady)) return undefined;
   const stillHas = (name: string, value: string) =>
     `[ "$(crm_attribute --query --quiet --name ${drbdRecordId}-${name})" = ${shellWord(value)} ]`;
-  const forget = guardedCommand(
+  const forget = onlyIf(
     `${stillHas('set', set)} && ${stillHas('ready', `${isReady}`)} && ! crm_resource --list-raw | grep -q ^${drbdId}`,
     `cibadmin --delete --xml-text '<cluster_property_set id="${drbdRecordId}"/>'`,
     'the set-up has gone on since',
@@ -156,7 +156,7 @@ export function signatureProblem(
       : [`${isSame} && [ -z "$(wipefs ${disk})" ]`, `${wipe} && ${zero}`];
   return problem(
     `--drbd ${given} is not blank: it has the signature of ${all.join(', ')}`,
-    remedy`give another device; if you are sure that its data is not needed, erase it with ${guardedCommand(test, erase, 'this may be another disk')}`,
+    remedy`give another device; if you are sure that its data is not needed, erase it with ${onlyIf(test, erase, 'this may be another disk')}`,
   );
 }
 

@@ -22,7 +22,7 @@ import { Refusal } from '../../runner/refusal';
 import { askActiveNode } from '../../runner/relay/active-node';
 import type { RelayRequests } from '../../runner/relay/protocol';
 import { checkPlan, performSteps, undoSteps } from '../../runner/runner';
-import { type RemovalStep, type Step, StepPlan, type StepRun, type StoragePreparation } from '../../runner/step';
+import { type PreparationStep, type RemovalStep, type Step, StepPlan, type StepRun } from '../../runner/step';
 import { leaveSharedDirectory } from '../../transfer/leaving';
 import { localSetId } from '../../xcat/records/local-data-set';
 import type { StorageSurvey } from '../feature';
@@ -334,11 +334,7 @@ export const removeDrbd: RemovalStep = {
 const diskNotice = 'the DRBD disk keeps its copy of the data: erase it once you no longer need that';
 
 /** Returns the step "drbd" as a preliminary step. @throws Refusal. */
-export async function preliminaryDrbdStep(
-  setup: DrbdSetup,
-  survey: StorageSurvey,
-  log: Log,
-): Promise<StoragePreparation> {
+export async function preliminaryDrbdStep(setup: DrbdSetup, survey: StorageSurvey, log: Log): Promise<PreparationStep> {
   const { options, earlier } = survey;
   const { node } = survey.cluster;
   const { directory } = options;

@@ -3,7 +3,7 @@ import { vip } from '../../cluster/configuration/resources';
 import { registeredExtraVips } from '../../cluster/state/colocated';
 import { type Finding, mergeFindings, ok, problem } from '../../findings/finding';
 import { remedy, showFailures } from '../../findings/remedy';
-import { addressesText } from '../../host/network/addresses';
+import { ipListText } from '../../host/network/addresses';
 import { kernelNic, linkState, splitAlias } from '../../host/network/interfaces';
 import { hostIpInSubnet, type VirtualAddress } from '../../host/network/virtual-address';
 import { type Results, valueIfKnown, valueOrSkip } from '../../inspection/fact';
@@ -48,11 +48,11 @@ function addressFinding(address: VirtualAddress, facts: Known): Finding {
   if ((nic === undefined || prefix === undefined) && !hostIpInSubnet(address, held))
     return problem(`this node has no address in the network of ${ip}`, 'add one, or the address cannot start here');
   if (isActive(facts)) {
-    if (places.length > 0) return ok(addressesText(places));
+    if (places.length > 0) return ok(ipListText(places));
     return problem(`${ip} is on no interface of this node`, remedy`see why its resource is stopped: ${showFailures}`);
   }
   if (places.length === 0) return ok(`${ip} is on no interface`);
-  return problem(addressesText(places), 'only the active node may have it: remove it here with ip address delete');
+  return problem(ipListText(places), 'only the active node may have it: remove it here with ip address delete');
 }
 
 function colocationFindings(facts: Known): Finding[] {

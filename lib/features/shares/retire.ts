@@ -45,7 +45,7 @@ import {
 import { localSpaceProblem, sizeText, totalSize } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { recordListing } from '../../transfer/switch/listing';
-import { listWriters, requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
+import { listWriters, requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
 import { readTable } from '../../xcat/client';
 import { recordsDirectory } from '../../xcat/layout';
 import { forgetListings } from '../../xcat/records/listings';
@@ -106,7 +106,7 @@ export const preCopyStep: Step<{ readonly staged: readonly string[] }, Retiremen
     await work.note({ staged: copies.map(({ to }) => to) });
     await preCopy(copies, work);
     const writers = () => unpausedWriters(work.context.paths, servicesOf(work.context));
-    await requireNoWriters(writers, writerWaitMs.afterCopy, work);
+    await requireNoWriters(writers, waitLimitMs.afterCopy, work);
   },
 
   async undo({ memo: { staged } }) {
@@ -224,7 +224,7 @@ export const localPathsStep: Step<never, Retirement> = {
 async function putInPlace(path: string, source: string | undefined, work: StepRun<never, Retirement>): Promise<void> {
   const { directory, journal } = work.context;
   const isInPlace = isUpdatedInPlace({ path, source: directory + path });
-  await requireNoWriters(() => listWriters([path]), writerWaitMs.outage, work);
+  await requireNoWriters(() => listWriters([path]), waitLimitMs.outage, work);
   await detachCustomPath(shareddata.name, path, Deadline.in(limitMs), work.warn);
   if (!isInPlace) return swapIntoPlace(path, source, work);
   if (source === undefined) throw new Error(`${directory} is not mounted here: make this node active`);

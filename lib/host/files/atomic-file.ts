@@ -48,7 +48,7 @@ export async function replaceFile(path: string, text: string | Uint8Array, mode 
 }
 
 /** Like replaceFile, but first creates the directories above the file. */
-export async function writeFileWithDirs(path: string, text: string, mode?: number): Promise<void> {
+export async function installFile(path: string, text: string, mode?: number): Promise<void> {
   mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
   await replaceFile(path, text, mode);
 }
@@ -147,5 +147,5 @@ export function readRecord<T>(path: string, whole: (value: unknown) => T | undef
 
 /** Writes a JSON record atomically and durably, readable only by root. Throws system errors. */
 export async function writeRecord(path: string, record: unknown): Promise<void> {
-  await writeFileWithDirs(path, JSON.stringify(record), 0o600);
+  await installFile(path, JSON.stringify(record), 0o600);
 }

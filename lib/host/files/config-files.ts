@@ -44,7 +44,7 @@ function readConfigFile(path: string): string | undefined {
 }
 
 /** Like readConfigFiles, for another syntax. `includesOf` returns the paths that a text includes. */
-export function* readWithIncludes(
+export function* readIncludes(
   paths: readonly string[],
   includesOf: (text: string) => string[],
 ): Generator<[path: string, text: string | undefined]> {

@@ -11,14 +11,7 @@ import {
   resolvFile,
   restoreResolvedLink,
 } from './resolver';
-import {
-  editLatin1File,
-  linesInBlock,
-  readLatin1File,
-  withBlockFirst,
-  withLineReplaced,
-  withoutBlock,
-} from './text-block';
+import { editLatin1, linesInBlock, readLatin1, withBlockFirst, withLineReplaced, withoutBlock } from './text-block';
 
 /**
  * An edit of a name service file that makes this node resolve names as the management node, and that can be detected and undone. The edits
@@ -93,14 +86,14 @@ function addingLine(line: string, present: NameSetting['present']): NameSetting[
 
 /** Whether a setting is in place; one that cannot be read is not. */
 export function isApplied(setting: NameSetting): boolean {
-  const text = attempt(() => readLatin1File(setting.where));
+  const text = attempt(() => readLatin1(setting.where));
   return text !== undefined && setting.present(text);
 }
 
 /** Describes a missing setting. */
 export function missingSettingText({ where, what, keeper }: NameSetting): string {
   if (keeper === undefined) {
-    const form = encodingProblem(attempt(() => readLatin1File(where)) ?? '');
+    const form = encodingProblem(attempt(() => readLatin1(where)) ?? '');
     return `${where} has lost ${what}${form === undefined ? '' : `; the file ${form}`}`;
   }
   return `${where}, managed by ${keeper}, must begin with ${what}; or set set_nameserver=false`;
@@ -140,7 +133,7 @@ export async function applySetting(edit: NameSetting, others: readonly NameSetti
 async function applyOnly(settings: readonly NameSetting[], path: string): Promise<void> {
   const edits = settings.filter(({ where, keeper }) => where === path && keeper === undefined);
   if (path === resolvFile) (edits.length > 0 ? replaceResolvedLink : restoreResolvedLink)();
-  await editLatin1File(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
+  await editLatin1(path, (text) => edits.reduce((made, edit) => edit.edited(made), withoutBlock(text, owner)));
 }
 
 /** The text of a name service file without the edits. */
@@ -200,7 +193,7 @@ function addressesInLines(lines: readonly string[], hostname: string): string[] 
 
 /** Describes an encoding or line end of /etc/hosts that makes glibc miss entries. CRLF is harmless there. Throws system errors. */
 export function hostsEncodingProblem(): string | undefined {
-  const text = (readLatin1File(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
+  const text = (readLatin1(hostsFile) ?? '').replace(/\r+(\n|$)/g, '\n');
   // A BOM hides the entry on its line, even below one of our blocks.
   const [hiddenEntry] = /^\xEF\xBB\xBF[ \t]*[^\s#]/m.exec(text) ?? [];
   return encodingProblem(hiddenEntry ?? text.replace(/^\xEF\xBB\xBF/, ''));

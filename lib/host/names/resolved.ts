@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
-import { removeDropIn, writeFileWithDirs } from '../files/atomic-file';
+import { installFile, removeDropIn } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { sameIp } from '../network/ip-address';
 import { runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
 import { isManagedByResolved, isResolvedUpstream, nameserversOf, resolved, resolvFile } from './resolver';
-import { readLatin1File } from './text-block';
+import { readLatin1 } from './text-block';
 
 // systemd-resolved must not learn the virtual address. xcatconfig makes its stub the forwarder of named, so every query would circle between
 // the two. The host asks named directly instead, through /etc/resolv.conf. resolved takes the servers of that file for its own, unless its
@@ -19,9 +19,9 @@ const directories = ['/etc/systemd', '/run/systemd', '/usr/local/lib/systemd', '
 export async function addResolvedDropIn(virtual: readonly string[], deadline: Deadline): Promise<void> {
   const isRunning = unitProcesses(resolved).length > 0;
   if (!(isRunning || isManagedByResolved()) || hasOwnServers()) return;
-  const listed = isManagedByResolved() ? [] : nameserversOf(readLatin1File(resolvFile) ?? '');
+  const listed = isManagedByResolved() ? [] : nameserversOf(readLatin1(resolvFile) ?? '');
   const servers = listed.filter((server) => !virtual.some((ip) => sameIp(ip, server)));
-  await writeFileWithDirs(dropIn, `[Resolve]\nDNS=${servers.join(' ')}\n`);
+  await installFile(dropIn, `[Resolve]\nDNS=${servers.join(' ')}\n`);
   if (isRunning) await restartResolved([], deadline);
 }
 

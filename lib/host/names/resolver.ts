@@ -5,7 +5,7 @@ import { attempt } from '../../ocf/failure';
 import { swapFileOrLink } from '../files/atomic-file';
 import { readTextFile, textLines } from '../files/text-file';
 import { run } from '../programs/run';
-import { linesInBlock, readLatin1File, withBlockFirst } from './text-block';
+import { linesInBlock, readLatin1, withBlockFirst } from './text-block';
 
 /** A program that writes resolv.conf, recognised by the target of the link or by the comment at the top of the file. */
 interface Writer {
@@ -59,7 +59,7 @@ const linkNote = '# this file is a copy, and will again be a link to ';
 export function replaceResolvedLink(): void {
   if (resolvConfManager() !== resolved) return;
   // The file is missing until resolved has started. Its comments would be wrong in the copy.
-  const settings = (readLatin1File(resolvFile) ?? 'nameserver 127.0.0.53\n').replace(/^(#.*)?\n/gm, '');
+  const settings = (readLatin1(resolvFile) ?? 'nameserver 127.0.0.53\n').replace(/^(#.*)?\n/gm, '');
   const text = withBlockFirst(settings, linkOwner, [linkNote + readlinkSync(resolvFile)]);
   swapFileOrLink(resolvFile, { text: Buffer.from(text, 'latin1') });
 }
@@ -71,7 +71,7 @@ export function restoreResolvedLink(): void {
 }
 
 function replacedLink(): string | undefined {
-  const lines = linesInBlock(attempt(() => readLatin1File(resolvFile)) ?? '', linkOwner);
+  const lines = linesInBlock(attempt(() => readLatin1(resolvFile)) ?? '', linkOwner);
   return lines.find((line) => line.startsWith(linkNote))?.slice(linkNote.length);
 }
 

@@ -100,7 +100,7 @@ function blocksIn(text: string, owner: string): Block[] {
 }
 
 /** Reads a name service file as latin1, so that the user's bytes are written back unchanged. Returns undefined if it does not exist. */
-export function readLatin1File(path: string): string | undefined {
+export function readLatin1(path: string): string | undefined {
   return readLocalFile(path, 'latin1');
 }
 
@@ -108,12 +108,12 @@ export function readLatin1File(path: string): string | undefined {
  * Edits a name service file atomically; undefined stands for a missing file. The temporary file of a killed edit is removed even if nothing
  * changes. Throws system errors.
  */
-export async function editLatin1File(
+export async function editLatin1(
   path: string,
   edited: (text: string | undefined) => string | undefined,
 ): Promise<void> {
   removeTemporaryFile(path);
-  const before = readLatin1File(path);
+  const before = readLatin1(path);
   const text = edited(before);
   if (text === before) return;
   if (text === undefined) rmSync(resolveLinks(path), { force: true });

@@ -1,6 +1,6 @@
 import { type Deadline, waitUntil } from '../../ocf/deadline';
 import { Failure } from '../../ocf/failure';
-import { addAddress, addressesText, findLocalIpv6, type NicAddress, removeAddress } from './addresses';
+import { addAddress, findLocalIpv6, ipListText, type NicAddress, removeAddress } from './addresses';
 import { interfaceSetting, linkState, splitAlias, withSysctlEnabled } from './interfaces';
 import { familyOf, hostPartProblem, prefixLength } from './ip-address';
 import { otherHostAnswering } from './neighbours';
@@ -66,10 +66,7 @@ function inItsPlace({ ip, nic, prefix }: NicAddress, held: readonly NicAddress[]
   const there = held.filter((candidate) => candidate.ip === ip);
   const elsewhere = there.filter((candidate) => candidate.nic !== nic || candidate.prefix !== prefix);
   if (elsewhere.length === 0) return there[0];
-  throw new Failure(
-    'vip-elsewhere',
-    `${addressesText(elsewhere)}, expected only /${prefix} on ${nic}; remove it there`,
-  );
+  throw new Failure('vip-elsewhere', `${ipListText(elsewhere)}, expected only /${prefix} on ${nic}; remove it there`);
 }
 
 /** Uses the kernel's duplicate address detection where possible, and has the kernel announce the address afterwards. */

@@ -68,7 +68,7 @@ export function findLocalIpv6(ip: string): NicAddress[] {
 }
 
 /** Where an address is, as text. */
-export function addressesText(places: readonly NicAddress[]): string {
+export function ipListText(places: readonly NicAddress[]): string {
   return places.map(({ ip, prefix, nic }) => `${ip}/${prefix} is on ${nic}`).join(' and ');
 }
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Deadline } from '../../ocf/deadline';
-import { removeFile, writeFileWithDirs } from '../files/atomic-file';
+import { installFile, removeFile } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { isInstalled, runOk } from '../programs/run';
 import { unitProcesses } from '../programs/unit-processes';
@@ -22,7 +22,7 @@ export async function protectFromNetworkManager(
   const settings = [...(resolvConf ? ['rc-manager=unmanaged'] : []), ...(hostname ? ['hostname-mode=none'] : [])];
   const isWanted = settings.length > 0 && isInstalled('NetworkManager');
   if (!isWanted && !existsSync(runtimeFile)) return;
-  await writeFileWithDirs(runtimeFile, `${['[main]', ...settings].join('\n')}\n`);
+  await installFile(runtimeFile, `${['[main]', ...settings].join('\n')}\n`);
   if (unitProcesses('NetworkManager').length > 0)
     await runOk('nmcli', ['general', 'reload', 'conf'], { deadline, timeoutMs: 5000 });
   // Remove the file last, so that the next stop repeats the reload if this one is killed before it.

@@ -1,5 +1,5 @@
 import { basename, join } from 'node:path';
-import { removeDropIn, writeFileWithDirs } from '../files/atomic-file';
+import { installFile, removeDropIn } from '../files/atomic-file';
 import { dropInFiles, iniSetting } from '../files/ini-file';
 import { filesIn, readLocalFile } from '../files/local-file';
 
@@ -50,7 +50,7 @@ export async function protectFromNetworkd(addresses: readonly { readonly nic: st
   for (const { dropIn, setting } of links) {
     const text = `[Network]\n${setting}\n`;
     if (readLocalFile(dropIn) === text) continue;
-    await writeFileWithDirs(dropIn, text);
+    await installFile(dropIn, text);
   }
   for (const directory of filesIn(runtimeDirectory, /\.network\.d$/)) {
     const dropIn = join(directory, dropInName);

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { removeDropIn, writeFileWithDirs } from '../files/atomic-file';
+import { installFile, removeDropIn } from '../files/atomic-file';
 
 // Two drop-ins make a socket start and stop with its service. From the moment that systemd is asked to stop the service, the socket
 // activates nothing, so clients cannot cancel the stop. Changes take effect when systemd reloads.
@@ -24,10 +24,7 @@ export function isSocketBound(tie: SocketBinding): boolean {
 /** Throws system errors. */
 export async function bindSocketToService(tie: SocketBinding): Promise<void> {
   for (const [file, setting] of dropIns(tie)) {
-    await writeFileWithDirs(
-      file,
-      `# Written by xcatha-setup: the socket runs only with its service.\n[Unit]\n${setting}\n`,
-    );
+    await installFile(file, `# Written by xcatha-setup: the socket runs only with its service.\n[Unit]\n${setting}\n`);
   }
 }
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Deadline } from '../../ocf/deadline';
-import { removeFile, replaceFile, writeFileWithDirs } from '../files/atomic-file';
+import { installFile, removeFile, replaceFile } from '../files/atomic-file';
 import { ifValid, jsonValue } from '../files/json';
 import { listDir, readLocalFile } from '../files/local-file';
 import { stallTimeoutMs } from '../stall';
@@ -49,7 +49,7 @@ export async function takeOverUnits(units: readonly OwnedUnit[], deadline: Deadl
   const toWrite = wanted.filter((one) => !isUpToDate(one));
   for (const { unit, text, obsolete } of toWrite) {
     if (hasPermanent(unit, obsolete)) removeFile(permanentFile(unit));
-    await writeFileWithDirs(dropInFile(unit), text);
+    await installFile(dropInFile(unit), text);
   }
   const known = ifValid<Readonly<Record<string, string>>>(jsonValue(readLocalFile(loadedUnitsFile)), {}) ?? {};
   const unread = wanted.filter(({ unit, text }) => known[unit] !== text);
@@ -107,7 +107,7 @@ export function clusterManagedUnits(): string[] {
 /** Adds permanent [Service] settings to a unit. Returns the path of the drop-in. @throws Failure as runOk; system errors. */
 export async function configureUnit(unit: string, settings: readonly string[], deadline: Deadline): Promise<string> {
   const file = permanentFile(unit);
-  await writeFileWithDirs(file, permanentText(settings));
+  await installFile(file, permanentText(settings));
   await reloadUnits(deadline);
   return file;
 }

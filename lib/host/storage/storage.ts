@@ -11,7 +11,7 @@ import type { Delay } from './delays';
 import { type Mount, readMounts, resolveMount } from './mounts';
 import type { ChildRequest } from './storage-child';
 import {
-  childErrorFile,
+  childErrorLog,
   clearChildStall,
   recordChildStall,
   rememberStuckChild,
@@ -169,13 +169,7 @@ async function boundedChild(directory: string, job: Job, deadline: Deadline, lim
   };
   // On NFSv4, the second half of the limit is also used to test whether the server is responsive.
   const answer = await waitingFor(`the storage under ${directory}`, () =>
-    runChild(
-      command,
-      input,
-      request.mount ? ms / 2 : ms,
-      overtime,
-      isHeartbeat ? childErrorFile(directory) : undefined,
-    ),
+    runChild(command, input, request.mount ? ms / 2 : ms, overtime, isHeartbeat ? childErrorLog(directory) : undefined),
   );
   if (!('late' in answer)) return answer;
   // If the caller had almost no time left, that says nothing about the storage.

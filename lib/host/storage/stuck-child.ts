@@ -49,14 +49,14 @@ export function areWaitingForIoOrCpu(subject: string, pids: readonly number[]): 
 }
 
 /** Where the heartbeat's child writes its errors. The end of an abandoned child is progress only if it has left none. */
-export function childErrorFile(directory: string): string {
+export function childErrorLog(directory: string): string {
   return join(runStateDirectory(), `late-error+${encodeURIComponent(directory)}`);
 }
 
 /** Returns the error that such a child has left, and deletes it. */
 export function takeChildError(directory: string): string | undefined {
-  const error = readLocalFile(childErrorFile(directory));
-  if (error !== undefined) rmSync(childErrorFile(directory), { force: true });
+  const error = readLocalFile(childErrorLog(directory));
+  if (error !== undefined) rmSync(childErrorLog(directory), { force: true });
   return error;
 }
 

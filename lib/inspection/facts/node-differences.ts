@@ -1,4 +1,4 @@
-import { guardedCommand, type Remedy, remedy } from '../../findings/remedy';
+import { onlyIf, type Remedy, remedy } from '../../findings/remedy';
 import type { Accounts } from '../../host/accounts';
 import { pruneArguments } from '../../host/files/find';
 import { sameNetwork } from '../../host/network/ip-address';
@@ -86,7 +86,7 @@ export function accountDifferences(
         const files = `find ${places} -xdev ${test} ${own} -exec ${give} ${word} {} +`;
         // Elsewhere, or later, the files with the old id may be those of another account.
         const hasOldId = `[ "$(getent ${table} ${word} | cut -d: -f3)" = ${own} ]`;
-        return remedy`on ${one.node}: ${guardedCommand(hasOldId, `${change} ${wanted} ${word} && ${files}`, `${name} is not ${own} here`)}`;
+        return remedy`on ${one.node}: ${onlyIf(hasOldId, `${change} ${wanted} ${word} && ${files}`, `${name} is not ${own} here`)}`;
       });
       const whose = `${kind.slice(0, -1)} ${number}, who owns files there, is ${name} on ${first?.node}`;
       return [{ text: `${whose} and ${said.join(', ')}`, advice: commands }];

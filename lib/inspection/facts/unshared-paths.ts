@@ -25,7 +25,7 @@ import { type Row, type SiteTable, siteOf } from '../../xcat/client';
 import { type ConfiguredPath, configuredPaths, type TableWithPaths } from '../../xcat/data-paths';
 import { type HostMentions, hostMentions } from '../../xcat/files/host-mentions';
 import { referencedFiles } from '../../xcat/files/includes';
-import { unrelatedMounts } from '../../xcat/files/table-files';
+import { outsideMounts } from '../../xcat/files/table-files';
 import { credentialHomes, policyUsers } from '../../xcat/files/users';
 import { bootFileDirs, configurationDirectory } from '../../xcat/layout';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
@@ -119,7 +119,7 @@ export function hostFiles(tables: TableRows, shared: SharedData, alike = package
   const onHost = hostPathFinder(shared, alike);
   const named = new Map<string, UnsharedPath>();
   const synced = new Set<string>();
-  for (const { path: name, namedBy, kind } of referencedFiles(enabled, unrelatedMounts(shared.directory)).files) {
+  for (const { path: name, namedBy, kind } of referencedFiles(enabled, outsideMounts(shared.directory)).files) {
     const path = onHost(name);
     if (path === undefined) continue;
     if (kind === 'synclist' || kind === 'source') synced.add(path);
@@ -130,7 +130,7 @@ export function hostFiles(tables: TableRows, shared: SharedData, alike = package
 
 /** The directories `~/.xcat` of xCAT's other users that are on this host's own disks. @throws Error, also if accounts cannot be looked up. */
 export async function hostCredentials(tables: TableRows, shared: SharedData): Promise<string[]> {
-  const homes = await credentialHomes(tables, unrelatedMounts(shared.directory), (text) => {
+  const homes = await credentialHomes(tables, outsideMounts(shared.directory), (text) => {
     throw new Error(text);
   });
   const onHost = hostPathFinder(shared);
@@ -162,7 +162,7 @@ export function filesNamingHosts(
   hosts: ServerReplacements,
   directory: string,
 ): Promise<HostMentions> {
-  const skipped = [...unrelatedMounts(directory), ...packaged, ...onEachHost, ...agentFiles];
+  const skipped = [...outsideMounts(directory), ...packaged, ...onEachHost, ...agentFiles];
   return hostMentions(tables, hosts, skipped, Deadline.in(searchMs));
 }
 
@@ -175,7 +175,7 @@ export function addUnsharedFiles(places: readonly UnsharedPath[], files: readonl
 /** Returns a function that gives a path back if only this host has it; for a link that leads out of the shared data, its target. */
 function hostPathFinder(shared: SharedData, alike = packaged): (path: string) => string | undefined {
   const mounts = readMounts();
-  const foreign = unrelatedMounts(shared.directory, mounts);
+  const foreign = outsideMounts(shared.directory, mounts);
   const realOf = (path: string) => attempt(() => realPath(path, '/', foreign));
   const everywhere = [shared.directory, ...shared.paths, ...pathsThatFailOver(), ...alike, ...onEachHost];
   const inside = everywhere.flatMap((path) => [path, realOf(path) ?? path]);

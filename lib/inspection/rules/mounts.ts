@@ -3,7 +3,7 @@ import { filesystemId } from '../../cluster/configuration/model';
 import { type FileSystemRequest, mountCommand } from '../../cluster/configuration/storage';
 import type { PeerMount } from '../../cluster/state/storage';
 import { type Finding, problem } from '../../findings/finding';
-import { type Command, guardedCommand, type Remedy, remedy } from '../../findings/remedy';
+import { type Command, onlyIf, type Remedy, remedy } from '../../findings/remedy';
 import { majorMinor } from '../../host/storage/block-device';
 import { isNfs, type Mount, mountAt } from '../../host/storage/mounts';
 import { type PackageNames, packageName } from '../../xcat/distribution';
@@ -96,7 +96,7 @@ export function remountAdvice(filesystem: FileSystemRequest, directory: string):
 /** A second mount would corrupt the file system. */
 function mountByHand(filesystem: FileSystemRequest, directory: string): Command {
   const isStopped = `! crm_resource --locate --resource ${filesystemId} 2>&1 | grep -q 'running on'`;
-  return guardedCommand(isStopped, mountCommand(filesystem, directory), 'the cluster has mounted it');
+  return onlyIf(isStopped, mountCommand(filesystem, directory), 'the cluster has mounted it');
 }
 
 /** For `mount -t nfs` the kernel reports nfs4. */

@@ -1,5 +1,5 @@
 import { type Finding, listText, ok, problem, warning } from '../../findings/finding';
-import { guardedCommand, type Remedy, remedy } from '../../findings/remedy';
+import { onlyIf, type Remedy, remedy } from '../../findings/remedy';
 import { addressesOfName, namesOfAddress } from '../../host/names/name-service';
 import { sameIp } from '../../host/network/ip-address';
 import { NotApplicable, valueIfKnown, valueOrSkip } from '../fact';
@@ -79,7 +79,7 @@ function resolvingFinding(ip: string, setNameserver: boolean, facts: ResolvingFa
 /** How to give each program that writes resolv.conf a first name server. */
 const keeperAdvice: Readonly<Record<string, (ip: string) => Remedy>> = {
   NetworkManager: () =>
-    remedy`replace the link with a file: ${guardedCommand('[ -L /etc/resolv.conf ]', 'cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf', 'it is no link')}`,
+    remedy`replace the link with a file: ${onlyIf('[ -L /etc/resolv.conf ]', 'cp --remove-destination /run/NetworkManager/resolv.conf /etc/resolv.conf', 'it is no link')}`,
   resolvconf: (ip) =>
     `add "nameserver ${ip}" to /etc/resolvconf/resolv.conf.d/head (openresolv: name_servers=${ip} in /etc/resolvconf.conf) and run resolvconf -u`,
   netconfig: (ip) =>

@@ -40,11 +40,7 @@ export function nodeNamesProblem(
  * A node that was active without having been set up, such as one with a new disk under an old name, cannot join: its present state would
  * be recorded as its state before the set-up. `attached`: the paths that lead to the shared directory.
  */
-export function activeNotSetUpProblem(
-  attached: readonly string[],
-  directory: string,
-  cluster: Cluster,
-): Finding | undefined {
+export function notSetUpProblem(attached: readonly string[], directory: string, cluster: Cluster): Finding | undefined {
   if (attached.length === 0) return undefined;
   if (nodeRunningGroup(cluster) === cluster.node) {
     return problem(

@@ -2,7 +2,7 @@ import { type DrbdClone, fenceConstraint, isPromoted, promotionScore } from '../
 import { bans } from '../../cluster/state/group';
 import type { ResourceStatus } from '../../cluster/state/status';
 import { type Finding, listText, mergeFindings, problem, unknown } from '../../findings/finding';
-import { guardedCommand, remedy, showFailures } from '../../findings/remedy';
+import { onlyIf, remedy, showFailures } from '../../findings/remedy';
 import { type DrbdPeer, isInSync } from '../../host/storage/drbd';
 import { isDisabled } from '../../pacemaker/cib';
 import { valueIfKnown } from '../fact';
@@ -113,7 +113,7 @@ function suspendedFinding(resource: string, node: string, reason: string): Findi
   const advice = reason.includes('fencing')
     ? remedy`DRBD waits until its fence-peer handler has fenced the other copy; if that lasts, see the handler's messages and the fencing history: ${{ command: 'journalctl -g crm-fence-peer' }} ${{ command: "stonith_admin --history '*' --verbose" }}`
     : reason === 'user'
-      ? remedy`when the work is done, on ${node}: ${guardedCommand(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`
+      ? remedy`when the work is done, on ${node}: ${onlyIf(isByHand, `drbdadm resume-io ${resource}`, 'it is not suspended only by hand')}`
       : 'restore the connection to a node with current data';
   return problem(`I/O on DRBD ${resource} is suspended on ${node} (${reason})`, advice);
 }

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { type Finding, listText, mergeFindings, ok, problem, warning } from '../../findings/finding';
 import { remedy } from '../../findings/remedy';
-import { addressesText } from '../../host/network/addresses';
+import { ipListText } from '../../host/network/addresses';
 import { sameIp } from '../../host/network/ip-address';
 import type { VirtualAddress } from '../../host/network/virtual-address';
 import { shellWord } from '../../host/programs/shell-word';
@@ -19,14 +19,14 @@ export const networkChecks: readonly Check[] = [
     if (!isActive(facts)) {
       if (!place) return ok(`${ip} is on no interface`);
       const advice = 'two hosts answer for it: remove it here with ip address delete, and find out who added it';
-      return problem(addressesText(places), advice);
+      return problem(ipListText(places), advice);
     }
     if (!place)
       return problem(`${ip} is on no interface of this node`, 'the cluster starts it again; find out who removed it');
     const right = (nic ?? place.nic) === place.nic && (prefix ?? place.prefix) === place.prefix;
-    if (right && places.length === 1) return ok(addressesText(places));
+    if (right && places.length === 1) return ok(ipListText(places));
     const expected = `expected only /${prefix ?? place.prefix} on ${nic ?? place.nic}`;
-    return problem(`${addressesText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
+    return problem(`${ipListText(places)}, ${expected}`, 'remove it where it does not belong: ip address delete');
   }),
   check('vip-unique', 'no other host answers for the address', (facts) => {
     const { ip, nic } = settingsOrSkip(facts);

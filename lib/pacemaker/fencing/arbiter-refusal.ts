@@ -26,7 +26,7 @@ const outdated = 'this attempt may have begun before its fencing level was repai
  * Returns why the arbiter must refuse an attempt, if it must. Pacemaker retries a refused fencing at once, and each attempt keeps the level
  * that it began with. So an attempt is likely to be in progress when the level is repaired, and still has the arbiter as its last device.
  */
-export function whyRefuseFencing(cib: Cib, { target, self, action, startedAt }: FencingAttempt): string | undefined {
+export function refusalCause(cib: Cib, { target, self, action, startedAt }: FencingAttempt): string | undefined {
   const fencing = readFencing(cib);
   const reason = whyArbiterMustRefuse(fencing, target, self);
   if (startedAt === undefined) return reason;

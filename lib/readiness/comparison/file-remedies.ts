@@ -1,4 +1,4 @@
-import { guardedCommand, nodeNameCondition, onlyOnNode, type Remedy, remedy } from '../../findings/remedy';
+import { nodeNameCondition, onlyIf, onlyOnNode, type Remedy, remedy } from '../../findings/remedy';
 import type { Fingerprint } from '../../host/files/fingerprint';
 import { shellWord } from '../../host/programs/shell-word';
 import { isAccountFile, isOnHostOnlyList } from './compared-paths';
@@ -105,5 +105,5 @@ function over({ node }: Host, command: string): string {
 
 function ifUnchanged({ node }: Host, test: string, command: string, ...more: readonly string[]): Remedy {
   const otherwise = `this is for ${node}, and for the state that was compared`;
-  return { ...guardedCommand([nodeNameCondition(node), test, ...more].join(' && '), command, otherwise), host: node };
+  return { ...onlyIf([nodeNameCondition(node), test, ...more].join(' && '), command, otherwise), host: node };
 }

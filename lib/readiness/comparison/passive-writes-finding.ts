@@ -1,5 +1,5 @@
 import { type Finding, listText, mergeFindings, ok, warning } from '../../findings/finding';
-import { type Command, guardedCommand, isActiveCondition, nodeNameCondition, remedy } from '../../findings/remedy';
+import { type Command, isActiveCondition, nodeNameCondition, onlyIf, remedy } from '../../findings/remedy';
 import { shellWord } from '../../host/programs/shell-word';
 import { NotApplicable } from '../../inspection/fact';
 import type { PassiveWrites } from './listing';
@@ -31,7 +31,7 @@ function transferCommand(from: string, to: string, { files, count }: PassiveWrit
   const sources = areNamed ? files.map(shellWord).join(' ') : `--from0 --files-from=${writtenFiles} /`;
   const options =
     '-acR --no-implied-dirs --ignore-missing-args --update --backup --suffix=.$(date +%s)~ --remove-source-files';
-  return guardedCommand(
+  return onlyIf(
     `${nodeNameCondition(from)} && ! ${isActiveCondition}`,
     `unshare --mount rsync ${options} --rsync-path='${isActiveCondition} && rsync' ${sources} ${to}:/`,
     `this is for ${from} while it is passive`,

@@ -14,7 +14,7 @@ import { usedDataSet } from '../../xcat/attached-data';
 import { loadCached, saveState, stateDirectory } from '../cache';
 import { globMatcher } from './compared-paths';
 import type { PassiveWrites } from './listing';
-import { type CachedResult, cachedByFiles } from './tracked-files';
+import { type CachedResult, cacheResult } from './tracked-files';
 
 // On a passive node, /install and the other shared paths are its own directories, which the shared data covers at a takeover. They may hold
 // millions of files, so each run searches for a moment, and the next one continues.
@@ -103,7 +103,7 @@ export function resetPassiveWrites(): void {
 /** The files of xCAT's packages, which have their own check. */
 async function packagedPaths(deadline: Deadline): Promise<string[]> {
   const former = loadCached<CachedResult<string[]>>('packaged');
-  const current = await cachedByFiles(former, [], async (inputs) => {
+  const current = await cacheResult(former, [], async (inputs) => {
     for (const path of packageDatabases) inputs.watch(path);
     return (await xcatPackageFiles(deadline)).map(({ path }) => path);
   });

@@ -37,7 +37,7 @@ import { includedFiles } from './includes';
 import { findJobs, type Job } from './jobs';
 import { exportPrefix, type Listing, sharedStorageMarker } from './listing';
 import { configuredScopePaths, type Scope } from './scope';
-import { type CachedResult, cachedByFiles, TrackedFiles } from './tracked-files';
+import { type CachedResult, cacheResult, TrackedFiles } from './tracked-files';
 
 const fileLimit = 60_000;
 export const routeLimit = 5000;
@@ -74,32 +74,27 @@ export async function scanHost(given: ScanRequest, key: Buffer, kept: ScanCache,
   const hosts = hostWords();
   // What an earlier release has kept lacks the words in the files, and more.
   const former = kept.words === hosts.words.source ? kept : {};
-  const settings = await cachedByFiles(former.settings, unsafe, readSettings);
+  const settings = await cacheResult(former.settings, unsafe, readSettings);
   const { ignored, xcatVersion, fromMakentp } = settings.value;
   const patterns = sortedUnique([...ignored, ...(given.ignoredByOthers ?? [])]);
   // A time configuration follows only if makentp wrote it.
   const carried = pathsThatFailOver().filter((path) => !Object.values(timeConfigFiles).includes(path));
   const own = sortedUnique([...given.scope.shared, ...carried]);
-  const included = await cachedByFiles(former.included, unsafe, (inputs) => includedFiles(inputs, unsafe));
+  const included = await cacheResult(former.included, unsafe, (inputs) => includedFiles(inputs, unsafe));
   const scope = given.isActive
     ? { ...given.scope, following: [...own, ...fromMakentp], included: included.value }
     : given.scope;
   const skipped = [...new Set([...scope.following, ...(scope.mounted ?? []), ...own, ...unsafe])];
   const compared = [xcatRoot, '/etc', ...(scope.tables?.sources ?? []), ...configuredScopePaths(scope)];
   const listOwners = (inputs: TrackedFiles) => listPackages(inputs, globMatcher(compared), deadline);
-  const packages = await cachedByFiles(former.packages, [], listOwners, compared.join()).catch(messageOf);
+  const packages = await cacheResult(former.packages, [], listOwners, compared.join()).catch(messageOf);
   const { owners, ...versions }: Packages =
     typeof packages === 'string' ? { files: {}, gap: packages } : packages.value;
   const reading = deadline.reserving(5000).within(readingMs);
   const limits = { files: fileLimit, reading, skipped, words: hosts.words };
   const printer = new Fingerprinter(key, former.digests ?? {}, limits);
   const search = { shared: scope.shared, digestOf: (name: string, text: string) => printer.digestOf(name, text) };
-  const jobs = await cachedByFiles(
-    former.jobs,
-    unsafe,
-    (inputs) => findJobs({ ...search, inputs }),
-    scope.shared.join(),
-  );
+  const jobs = await cacheResult(former.jobs, unsafe, (inputs) => findJobs({ ...search, inputs }), scope.shared.join());
   const isMatch = globMatcher(patterns);
   const leftOut = new Set<string>();
   const isIgnored = (path: string) => isMatch(path) && Boolean(leftOut.add(path));

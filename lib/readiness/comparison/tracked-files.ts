@@ -42,7 +42,7 @@ export class TrackedFiles {
 }
 
 /** Returns `former` if it has this key and its files are unchanged. @throws as `work`. */
-export async function cachedByFiles<T>(
+export async function cacheResult<T>(
   former: CachedResult<T> | undefined,
   skipped: readonly string[],
   work: (inputs: TrackedFiles) => T | Promise<T>,

@@ -10,7 +10,7 @@ import { restoreHostsEntries } from '../../saved-state/saved-hosts';
 import { readSavedSite, saveSite } from '../../saved-state/saved-site';
 import { openSavedState, restoreOrWarn } from '../../saved-state/saved-state';
 import { readSite, type SiteTable } from '../../xcat/client';
-import { catalogue, managedUnits, type ServiceName, unitsOf } from '../catalogue';
+import { catalogue, groupUnits, type ServiceName, unitsOf } from '../catalogue';
 import { startClientTracking } from '../clients/client-tracker-unit';
 import { saveConsoleServer } from '../consoles';
 import { restoreServiceData } from '../data/restore';
@@ -204,7 +204,7 @@ export async function generateMissingConfig(startup: Startup, isConfigPending: b
   }
   if (savedState) await saveConsoleServer(savedState);
   // Some of xCAT's commands enable what they start.
-  if (made.size > 0) await disableAtBoot(managedUnits(), deadline);
+  if (made.size > 0) await disableAtBoot(groupUnits(), deadline);
 }
 
 /** @throws Failure `services-failed` if a critical service did not come up. */

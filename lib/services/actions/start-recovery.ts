@@ -17,13 +17,7 @@ import {
 } from '../faults/accepted-config';
 import { readConfiguration } from '../faults/configuration';
 import { cacheDiagnosis } from '../faults/diagnosis-cache';
-import {
-  failedNodes,
-  failureOnAllNodes,
-  mayFailOnBothNodes,
-  recordFailedStart,
-  sharedFault,
-} from '../faults/shared-fault';
+import { failedNodes, failureOnAllNodes, mayFailOnBoth, recordFailedStart, sharedFault } from '../faults/shared-fault';
 import type { ServiceInstance } from '../selection';
 import { recordStarted } from '../started-services';
 import { type NonXcatdService, startService } from './start-service';
@@ -118,7 +112,7 @@ export async function tolerateFailedStart(
   const { instance, node, deadline, log } = context;
   if (!(error instanceof Failure) || !savedState) return false;
   let fault = exitReasons[error.id].cause === 'shared data' ? error : undefined;
-  if (!fault && mayFailOnBothNodes(service, error)) {
+  if (!fault && mayFailOnBoth(service, error)) {
     if (node) await succeeds(recordFailedStart(service.name, node, savedState));
     fault = await failureOnAllNodes(service, error, savedState).catch(() => undefined);
   }

@@ -3,7 +3,7 @@ import { withNamesLock } from '../../host/names/hostname';
 import { hostsFile, namesInLine, parseHostsLine } from '../../host/names/hosts-file';
 import { withLinesAppended } from '../../host/names/line-edits';
 import { applySetting, isApplied, type NameSetting, withoutNameEdits } from '../../host/names/name-service';
-import { editLatin1File, readLatin1File } from '../../host/names/text-block';
+import { editLatin1, readLatin1 } from '../../host/names/text-block';
 import { isNetworkMount, readMounts } from '../../host/storage/mounts';
 import type { Deadline } from '../../ocf/deadline';
 import { queryCib } from '../../pacemaker/access';
@@ -50,7 +50,7 @@ export async function restoreClusterHostLines(deadline: Deadline): Promise<void>
   const text = await readHostsWhenIdle(deadline);
   if (text === '') return;
   const remaining = new Set(ownLines(text).flatMap(namesInLine));
-  const dropped = ownLines(readLatin1File(backupFile) ?? '').filter((line) =>
+  const dropped = ownLines(readLatin1(backupFile) ?? '').filter((line) =>
     namesInLine(line).every((name) => !remaining.has(name)),
   );
   if (dropped.length === 0) return;
@@ -59,7 +59,7 @@ export async function restoreClusterHostLines(deadline: Deadline): Promise<void>
   const needed = dropped.filter(
     (line) => virtual.includes(parseHostsLine(line)?.address ?? '') || namesInLine(line).some((name) => used.has(name)),
   );
-  await withNamesLock(deadline, () => editLatin1File(hostsFile, (now = '') => withLinesAppended(now, needed)));
+  await withNamesLock(deadline, () => editLatin1(hostsFile, (now = '') => withLinesAppended(now, needed)));
 }
 
 /** The entries of a hosts text, except those that xcat-vip has added. */

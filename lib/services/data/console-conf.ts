@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { type ConfigFiles, changedFiles, readWithIncludes, utf8Path } from '../../host/files/config-files';
+import { type ConfigFiles, changedFiles, readIncludes, utf8Path } from '../../host/files/config-files';
 import { parseStatements } from '../../host/files/config-statements';
 import { replacement, type Token, tokensIn } from '../../host/files/config-tokens';
 import type { ServerReplacements } from '../../xcat/references/replace-servers';
@@ -15,7 +15,7 @@ const conserverSyntax = /#.*|("(?:[^"\\]|\\.)*"|'[^']*'|(?:[^\s;{}#"'\\]|\\.)+|\
 export function readConserverFiles(): ConfigFiles {
   const includesOf = (text: string) =>
     [...text.matchAll(/^[ \t]*#include[ \t]+(.*\S)/gm)].map(([, name = '']) => resolve('/', utf8Path(name)));
-  const found = [...readWithIncludes([conserverFile], includesOf)];
+  const found = [...readIncludes([conserverFile], includesOf)];
   return new Map(found.flatMap(([path, text]) => (text === undefined ? [] : [[path, text]])));
 }
 

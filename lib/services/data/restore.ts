@@ -1,7 +1,7 @@
 import { chownSync, existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Accounts, localAccounts } from '../../host/accounts';
-import { writeFileWithDirs } from '../../host/files/atomic-file';
+import { installFile } from '../../host/files/atomic-file';
 import { readLocalFile } from '../../host/files/local-file';
 import { isBelow } from '../../host/files/paths';
 import { attachPath } from '../../host/storage/attach-detach';
@@ -170,7 +170,7 @@ async function createSiteDirectories(
 /** A file that is new on this node gets the service's group, so that the service can read it. */
 export async function restoreFile(path: string, text: string, { groups }: Accounts): Promise<void> {
   const isNew = !existsSync(path);
-  await writeFileWithDirs(path, text, 0o640);
+  await installFile(path, text, 0o640);
   const [group] = Object.values(groups);
   if (isNew && group !== undefined) chownSync(path, 0, group);
 }

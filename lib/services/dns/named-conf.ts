@@ -1,11 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import {
-  type ConfigFiles,
-  readConfigFiles,
-  readWithIncludes,
-  statementsOf,
-  utf8Path,
-} from '../../host/files/config-files';
+import { type ConfigFiles, readConfigFiles, readIncludes, statementsOf, utf8Path } from '../../host/files/config-files';
 import { blocksOf, childOf, type Statement } from '../../host/files/config-statements';
 import { unquoted } from '../../host/files/config-tokens';
 import type { Network } from '../../host/network/ip-address';
@@ -60,7 +54,7 @@ export function zoneIncludes(zones: readonly Zone[], files: ConfigFiles): string
     [...text.matchAll(/^\$INCLUDE\s+(?:"([^"]+)"|([^\s;]+))/gim)].map(([, quoted, plain = '']) =>
       resolve(directory, utf8Path(quoted ?? plain)),
     );
-  return Array.from(readWithIncludes([...own], includesOf), ([path]) => path).filter((path) => !own.has(path));
+  return Array.from(readIncludes([...own], includesOf), ([path]) => path).filter((path) => !own.has(path));
 }
 
 /** What named uses beside its zones: the directories that hold its state, its log files, and what it only needs to find. */

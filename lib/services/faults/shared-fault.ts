@@ -157,13 +157,13 @@ export async function failureOnAllNodes(
   problem: Problem,
   savedState: SavedState,
 ): Promise<Failure | undefined> {
-  const nodes = mayFailOnBothNodes(service, problem) ? await failedNodes(service.name, savedState) : [];
+  const nodes = mayFailOnBoth(service, problem) ? await failedNodes(service.name, savedState) : [];
   if (nodes.length < 2) return undefined;
   return new Failure('fails-everywhere', `${service.name} failed on ${nodes.join(' and ')}: ${problem.message}`);
 }
 
 /** Whether a failure counts towards `fails-everywhere`. An xcatd that does not run always fails: its resource has no use without it. */
-export function mayFailOnBothNodes({ name }: ServiceInstance, { id }: Problem): boolean {
+export function mayFailOnBoth({ name }: ServiceInstance, { id }: Problem): boolean {
   return name === 'xcatd' ? id === 'xcatd-certificates' : !id.startsWith('storage-');
 }
 

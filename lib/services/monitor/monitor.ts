@@ -33,7 +33,7 @@ export async function monitorServices(watch: Monitored, context: ActionContext):
   const seen = await observe(watch, context);
   for (const observation of seen) remember(observation, context);
   if (depth >= 10 || seen.some(shouldGiveUp))
-    await ifInTime((await import('./side-effects.js')).applyRepairs(seen, watch, context), undefined, context);
+    await ifInTime((await import('./side-effects.js')).remediate(seen, watch, context), undefined, context);
   const isHealthy = !seen.some(diagnoseService);
   const outcome = outcomeOf(seen, await resourceFacts(watch, isHealthy, context));
   return { ...outcome, isLogged: isSameReasonAsBefore(instance, depth, outcome.reason) };

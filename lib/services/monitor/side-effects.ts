@@ -59,11 +59,7 @@ export async function startRepairedServices(
 }
 
 /** Acts on the diagnoses. Depth 0 only ends restart loops. What fails is logged, and tried again by the next monitor. */
-export async function applyRepairs(
-  seen: readonly Observation[],
-  watch: Monitored,
-  context: ActionContext,
-): Promise<void> {
+export async function remediate(seen: readonly Observation[], watch: Monitored, context: ActionContext): Promise<void> {
   const { instance, depth, deadline, log } = context;
   const step = (what: string, work: Promise<unknown>) =>
     work.catch((error: unknown) => log.warning(`${what}: ${messageOf(error)}`));

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { exportFiles, exportLines, exportsFile, parseExports } from '../../host/exports';
 import { ifValid } from '../../host/files/json';
 import { isBelow } from '../../host/files/paths';
-import { editLatin1File, readLatin1File } from '../../host/names/text-block';
+import { editLatin1, readLatin1 } from '../../host/names/text-block';
 import type { SavedState } from '../../saved-state/saved-state';
 import { allSharedPaths, editedExports, exportsCommentMarker } from './service';
 
@@ -90,7 +90,7 @@ async function readSaved(savedState: SavedState): Promise<Lines | undefined> {
 
 function linesFor(places: readonly string[], view: (line: string) => string): Lines {
   const entries = exportFiles().map((file) => {
-    const own = linesOf(readLatin1File(file)).map(view);
+    const own = linesOf(readLatin1(file)).map(view);
     const lines = own.filter((line) => exportsAny(line, places)).map((line) => line.replace(/\n?$/, '\n'));
     return [file, [...new Set(lines)]] as const;
   });
@@ -111,11 +111,11 @@ async function editAll(change: (lines: readonly string[]) => string[]): Promise<
 }
 
 async function edit(file: string, change: (lines: readonly string[]) => string[]): Promise<void> {
-  const before = readLatin1File(file) ?? '';
+  const before = readLatin1(file) ?? '';
   const text = change(linesOf(before)).join('');
   if (text === before) return;
   mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
-  await editLatin1File(file, () => (text === '' && file !== exportsFile ? undefined : text));
+  await editLatin1(file, () => (text === '' && file !== exportsFile ? undefined : text));
 }
 
 /** Splits a text into logical lines. A commented-out line with continuations counts as one. */
@@ -152,5 +152,5 @@ function isNote(line: string): boolean {
 }
 
 function isMarkedActive(): boolean {
-  return linesOf(readLatin1File(exportsFile)).includes(activeNote);
+  return linesOf(readLatin1(exportsFile)).includes(activeNote);
 }

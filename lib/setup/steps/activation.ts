@@ -20,7 +20,7 @@ import { hostsRecord } from '../../saved-state/hosts-entries';
 import { originalKeysRecord } from '../../saved-state/root-keys';
 import { ownerIdOf, releaseOwnership } from '../../shared-data/owner';
 import { mergeIntoShared } from '../../transfer/switch/hidden-writes';
-import { requireNoWriters, writerWaitMs } from '../../transfer/switch/writers';
+import { requireNoWriters, waitLimitMs } from '../../transfer/switch/writers';
 import { currentAttachments } from '../../xcat/attached-data';
 import type { DatabaseEngine } from '../../xcat/layout';
 import { manifestFile } from '../../xcat/records/manifest';
@@ -129,7 +129,7 @@ export const attachStep: Step<{ readonly database: DatabaseEngine; readonly sett
     await note({ database, setting });
     // A killed run may have left xcatd running.
     await stopServices(database, context.options.restore ? [] : networkServices());
-    await requireNoWriters(writersIn(context), writerWaitMs.outage, work);
+    await requireNoWriters(writersIn(context), waitLimitMs.outage, work);
     await runAgent(shareddata, 'start', setting);
     await restartTftp();
     for (const attachment of attachments) await mergeIntoShared(attachment, directory, warn);

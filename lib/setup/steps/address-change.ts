@@ -22,7 +22,7 @@ import {
 import { writeConfigFiles } from '../../host/files/config-files';
 import { readLocalFile } from '../../host/files/local-file';
 import { hostsFile, withHostRenamed } from '../../host/names/hosts-file';
-import { editLatin1File, readLatin1File, withoutBlock } from '../../host/names/text-block';
+import { editLatin1, readLatin1, withoutBlock } from '../../host/names/text-block';
 import { nicAddresses } from '../../host/network/addresses';
 import { sameNetwork } from '../../host/network/ip-address';
 import { otherHostAnswering } from '../../host/network/neighbours';
@@ -339,7 +339,7 @@ export const hostsEntry: Step<Record<string, string>> = {
 
 function renamedLines({ former, ip, hostname }: SetupContext): Record<string, string> {
   if (!former) return {};
-  const lines = (withoutBlock(readLatin1File(hostsFile), 'xcat-vip') ?? '')
+  const lines = (withoutBlock(readLatin1(hostsFile), 'xcat-vip') ?? '')
     .split('\n')
     .map((line) => [line, withHostRenamed(line, former, { ip, hostname })] as const);
   return Object.fromEntries(lines.filter(([before, after]) => before !== after));
@@ -347,7 +347,7 @@ function renamedLines({ former, ip, hostname }: SetupContext): Record<string, st
 
 function replaceHostsLines(pairs: readonly [string, string][]): Promise<void> {
   const replacements = new Map(pairs);
-  return editLatin1File(hostsFile, (text) =>
+  return editLatin1(hostsFile, (text) =>
     text
       ?.split('\n')
       .map((line) => replacements.get(line) ?? line)

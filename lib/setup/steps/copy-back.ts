@@ -32,7 +32,7 @@ import {
 } from '../../transfer/local-copy';
 import { localSpaceProblem, outageEstimateText, sizeText, totalSize } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
-import { requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
+import { requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
 import { usedDataSet } from '../../xcat/attached-data';
 import { forgetListings, hasListing, unmergedFilesText } from '../../xcat/records/listings';
 import { isMerged, pathsToCheckForWriters, writersIn } from './merge-writes';
@@ -76,7 +76,7 @@ export const preCopyBack: RemovalStep = {
     dropListings(attached, work);
     for (const one of switched.attachments)
       if (isMerged(one.path, context) && !hasListing(one.path)) await recordLocalListing(one);
-    await requireNoWriters(writersIn(switched), writerWaitMs.afterCopy, work);
+    await requireNoWriters(writersIn(switched), waitLimitMs.afterCopy, work);
     if ((await readOwner(directory, Deadline.in(smallMs)))?.claim !== claim)
       throw new Error('the management node has moved or restarted during the copy');
   },

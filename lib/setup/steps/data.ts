@@ -60,7 +60,7 @@ import {
 import { localSize, outageEstimateText, sizeText, spaceProblem } from '../../transfer/space';
 import { recordLocalListing } from '../../transfer/switch/hidden-writes';
 import { excludeFromRollback, recordListing } from '../../transfer/switch/listing';
-import { requireNoWriters, writerProblems, writerWaitMs } from '../../transfer/switch/writers';
+import { requireNoWriters, waitLimitMs, writerProblems } from '../../transfer/switch/writers';
 import type { SiteTable } from '../../xcat/client';
 import { attachmentsOf, standardPaths, xcatdUnit } from '../../xcat/layout';
 import { type DataSetOrigin, dataSetOriginFile } from '../../xcat/records/data-set-origin';
@@ -123,7 +123,7 @@ export const preCopyData: Step<PreCopyMemo> = {
     });
     await work.context.hold.take();
     await preCopyToStaging(work.context.attachments, work);
-    await requireNoWriters(writersIn(work.context), writerWaitMs.afterCopy, work);
+    await requireNoWriters(writersIn(work.context), waitLimitMs.afterCopy, work);
   },
 
   async undo({ memo, warn }) {
@@ -201,7 +201,7 @@ export const data: Step<DataUndo> = {
     const site = await localSite();
     const merged = await mergedPaths(context);
     if (memo.moved.length === 0) await preCopyToStaging(attachments, work);
-    await requireNoWriters(writersIn(context), writerWaitMs.serving, work);
+    await requireNoWriters(writersIn(context), waitLimitMs.serving, work);
     await hold.require();
     await stopWriters(site, work);
     await finishAll(work, memo, merged).finally(() => resumeLoggers(Deadline.in(smallMs)));

@@ -10,14 +10,8 @@ import { mayRunNowhere } from '../../runner/membership';
 import { type SetupContext, type Step, type StepIo, StepPlan } from '../../runner/step';
 import { existsOnStorage } from '../../transfer/copy';
 import { localChangesText, mergeHiddenWrites } from '../../transfer/switch/hidden-writes';
-import { localMergeTarget, mergeNewChanges } from '../../transfer/switch/merge-changes';
-import {
-  awaitWriters,
-  type Progress,
-  unmanagedWriters,
-  writersText,
-  writerWaitMs,
-} from '../../transfer/switch/writers';
+import { localTarget, mergeNewChanges } from '../../transfer/switch/merge-changes';
+import { awaitWriters, type Progress, unmanagedWriters, waitLimitMs, writersText } from '../../transfer/switch/writers';
 import { attachmentsOf, configurationDirectory, isDatabaseServerPath } from '../../xcat/layout';
 import { hasListing, pathsWithListing } from '../../xcat/records/listings';
 
@@ -55,7 +49,7 @@ export function writersIn(context: Switched): () => Writer[] {
 /** Gives writers time before the paths are detached. Failing would not help them: a rollback detaches the paths too. */
 export async function awaitSharedWriters(context: Switched, io: Progress & Pick<StepIo, 'warn'>): Promise<void> {
   const attachments = context.attachments.filter((one) => attachmentState(one) === 'attached');
-  const staying = await awaitWriters(writersIn({ ...context, attachments }), writerWaitMs.outage, io);
+  const staying = await awaitWriters(writersIn({ ...context, attachments }), waitLimitMs.outage, io);
   if (staying.length > 0) io.warn(`${writersText(staying)}, which is detached now: check its result, or run it again`);
 }
 
@@ -63,7 +57,7 @@ export async function awaitSharedWriters(context: Switched, io: Progress & Pick<
 export async function mergeToLocal(directory: string, paths: readonly string[], warn: StepIo['warn']): Promise<void> {
   for (const { path, source } of attachmentsOf(directory, paths)) {
     if (hasListing(source) && (await existsOnStorage(directory, source)))
-      await mergeNewChanges(source, fileTreeAt(source), localMergeTarget(path, warn));
+      await mergeNewChanges(source, fileTreeAt(source), localTarget(path, warn));
   }
 }
 

@@ -9,7 +9,7 @@ import { newArchiveDirectory } from '../../services/data/directories';
 import { forgetListings, hasListing } from '../../xcat/records/listings';
 import { entriesText, recordListing, withChanges } from './listing';
 import { type Merge, mergeNewChanges } from './merge-changes';
-import { awaitWriters, listWriters, type Progress, writersText, writerWaitMs } from './writers';
+import { awaitWriters, listWriters, type Progress, waitLimitMs, writersText } from './writers';
 
 // Writes to this node's own content of a path, which the shared data covers.
 
@@ -49,7 +49,7 @@ export async function mergeHiddenWrites(
   for (const attachment of attachments) {
     const { path, source } = attachment;
     if (!hasListing(path) || attachmentState(attachment) !== 'attached') continue;
-    const staying = await awaitWriters(() => writersUnderMount(attachment), writerWaitMs.serving, io);
+    const staying = await awaitWriters(() => writersUnderMount(attachment), waitLimitMs.serving, io);
     await mergeIntoShared(attachment, directory, io.warn);
     if (staying.length === 0) forgetListings([path, source]);
     else

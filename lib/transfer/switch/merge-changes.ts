@@ -22,7 +22,7 @@ export interface Merge {
 }
 
 /** A merge into this node's own content of a path. */
-export function localMergeTarget(path: string, warn: Merge['warn']): Merge {
+export function localTarget(path: string, warn: Merge['warn']): Merge {
   return { path, target: path, keepIn: unusedPath(`${path}.xcatha-kept`), warn };
 }
 

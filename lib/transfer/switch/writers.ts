@@ -9,7 +9,7 @@ import type { SetupContext, StepIo } from '../../runner/step';
 // side that is no longer used. The plan refuses such a process, and the run waits for one that has come since.
 
 /** How long to wait: for a plan, while services are stopped, while they run, and before giving up a finished first copy. */
-export const writerWaitMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
+export const waitLimitMs = { plan: 3000, outage: 30_000, serving: 60_000, afterCopy: 600_000 };
 
 export type UnitsAndDatabase = Pick<SetupContext, 'units' | 'database'>;
 export type Progress = Pick<StepIo, 'progress'> & Partial<Pick<StepIo, 'stop'>>;
@@ -48,7 +48,7 @@ export async function writerProblems(
   services: UnitsAndDatabase,
   find = unmanagedWriters,
 ): Promise<string[]> {
-  const writers = await awaitWriters(() => find(paths, services), writerWaitMs.plan);
+  const writers = await awaitWriters(() => find(paths, services), waitLimitMs.plan);
   return writers.length > 0 ? [refusalText(writers)] : [];
 }
 

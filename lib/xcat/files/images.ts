@@ -6,7 +6,7 @@ import { attempt } from '../../ocf/failure';
 import type { Row } from '../client';
 import { pathsIn } from '../data-paths';
 import { enabledRows, type TableRows } from '../references/rows';
-import { siteDirectories, unrelatedMounts } from './table-files';
+import { outsideMounts, siteDirectories } from './table-files';
 
 // The large files that xCAT's commands can regenerate.
 
@@ -81,7 +81,7 @@ export interface UnfinishedImage {
 /** The images whose packimage was cut off, or is still running. Network storage other than the shared `directory` is skipped. */
 export function unfinishedImages(tables: TableRows, directory: string): UnfinishedImage[] {
   const { install } = siteDirectories(tables);
-  const skipped = unrelatedMounts(directory);
+  const skipped = outsideMounts(directory);
   return linuxImages(tables)
     .filter(isDiskless)
     .flatMap((image) =>

@@ -9,7 +9,7 @@ import type { TableRows } from '../references/rows';
 import { kernelsInUse } from './images';
 import { referencedFiles } from './includes';
 import type { SiteDirectories } from './table-files';
-import { siteDirectories, unrelatedMounts } from './table-files';
+import { outsideMounts, siteDirectories } from './table-files';
 
 /** A needed file, with the first table, list or boot file that names it, and the number of references. */
 export interface MissingFile {
@@ -28,7 +28,7 @@ export async function missingFiles(tables: TableRows, directory: string, deadlin
 
 /** Returns the files that tables, lists and boot files need. Network storage is skipped. @throws Error. */
 export async function neededFiles(tables: TableRows, directory: string, deadline: Deadline): Promise<MissingFile[]> {
-  const skipped = unrelatedMounts(directory);
+  const skipped = outsideMounts(directory);
   const required = referencedFiles(tables, skipped).files.filter(({ isRequired }) => isRequired);
   const references = [
     ...[...required, ...kernelsInUse(tables)].map(({ path, namedBy }) => ({ path, namedBy, count: 1 })),

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { removeFile, writeFileWithDirs } from '../../host/files/atomic-file';
+import { installFile, removeFile } from '../../host/files/atomic-file';
 import { ifValid, jsonValue } from '../../host/files/json';
 import { readLocalFile } from '../../host/files/local-file';
 import { Failure } from '../../ocf/failure';
@@ -25,5 +25,5 @@ export function isSetUp(): boolean {
 /** Records which data set this node belongs to; undefined removes the record. Throws system errors. */
 export async function writeLocalSetId(set: string | undefined): Promise<void> {
   if (set === undefined) return removeFile(localSetFile);
-  await writeFileWithDirs(localSetFile, `${JSON.stringify({ set })}\n`);
+  await installFile(localSetFile, `${JSON.stringify({ set })}\n`);
 }

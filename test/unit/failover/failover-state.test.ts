@@ -7,7 +7,7 @@ import {
   conflictingMoves,
   destinations,
   type FailoverState,
-  isInTargetState,
+  isAlreadyDone,
 } from '../../../lib/failover/failover-state';
 import type { FailoverAction } from '../../../lib/failover/plan';
 import type { SimulationResult } from '../../../lib/inspection/facts/simulation';
@@ -60,11 +60,11 @@ function targets(
 const location = (id: string, node: string, score: string, rsc = 'g-xcat') =>
   `<rsc_location id="${id}" rsc="${rsc}" node="${node}" score="${score}"/>`;
 
-test('isInTargetState recognises when the node already has the requested role', async (t) => {
-  t.equal(isInTargetState(await situation(), 'activate'), true);
-  t.equal(isInTargetState(await situation(), 'deactivate'), false);
-  t.equal(isInTargetState(await situation({ node: 'mn2' }), 'activate'), false);
-  t.equal(isInTargetState(await situation({ node: 'mn2' }), 'deactivate'), true);
+test('isAlreadyDone recognises when the node already has the requested role', async (t) => {
+  t.equal(isAlreadyDone(await situation(), 'activate'), true);
+  t.equal(isAlreadyDone(await situation(), 'deactivate'), false);
+  t.equal(isAlreadyDone(await situation({ node: 'mn2' }), 'activate'), false);
+  t.equal(isAlreadyDone(await situation({ node: 'mn2' }), 'deactivate'), true);
 });
 
 test('--activate targets this node, and --deactivate any other eligible node', async (t) => {
@@ -231,13 +231,13 @@ test('--activate is refused on a node that already runs part of the group', asyn
   const partlyStarted = (text: string) =>
     text.replace(/(id="xcat-services"[^>]*) role="Started"([^>]*)>\s*<node [^>]*>/, '$1 role="Stopped"$2>');
   const found = await situation({ status: partlyStarted });
-  t.equal(isInTargetState(found, 'activate'), false);
+  t.equal(isAlreadyDone(found, 'activate'), false);
   const { id, message } = await failureFrom(() => targets(found, 'activate'));
   t.equal(id, 'already-there');
   t.match(message, /^mn1 already has g-xcat, but xcat-services is Stopped there: wait .* crm resource cleanup g-xcat/);
   t.same(targets(found, 'deactivate'), ['mn2']);
   const failing = (text: string) => text.replace(/(id="xcat-services"[^>]*) failed="false"/, '$1 failed="true"');
   const failed = await situation({ status: failing });
-  t.equal(isInTargetState(failed, 'activate'), false);
+  t.equal(isAlreadyDone(failed, 'activate'), false);
   t.match(await failureFrom(() => targets(failed, 'activate')), { message: /xcat-services has failed there/ });
 });

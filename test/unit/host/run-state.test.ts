@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Test, test } from 'tap';
 import { contentOf, scratchFile } from '../../../lib/host/files/scratch-file';
 import { readSecretLine, withSecretFile } from '../../../lib/host/files/secret-file';
-import { editLatin1File } from '../../../lib/host/names/text-block';
+import { editLatin1 } from '../../../lib/host/names/text-block';
 import { dropState, hasStateWithPrefix, PerResourceState, storeState } from '../../../lib/host/run-state';
 
 /** A pid above the kernel's maximum, which no process can have. */
@@ -112,6 +112,6 @@ test('editing a name service file preserves its bytes in any encoding', async (t
   const path = join(t.testdir(), 'resolv.conf');
   const bytes = Buffer.from([0x23, 0x20, 0xe4, 0x0d, 0x0a, 0xc3, 0xa4, 0x0a]);
   writeFileSync(path, bytes);
-  await editLatin1File(path, (text) => `# ours\n${text}`);
+  await editLatin1(path, (text) => `# ours\n${text}`);
   t.ok(readFileSync(path).equals(Buffer.concat([Buffer.from('# ours\n'), bytes])));
 });

@@ -1,5 +1,5 @@
 import { test } from 'tap';
-import { type ReconciledModel, reconcile } from '../../../../lib/cluster/change/reconcile';
+import { type MergedModel, reconcile } from '../../../../lib/cluster/change/reconcile';
 import { buildModel } from '../../../../lib/cluster/configuration/model';
 import { render } from '../../../../lib/cluster/configuration/render';
 import type { GroupOptions } from '../../../../lib/cluster/configuration/resources';
@@ -15,7 +15,7 @@ function registered(edit = (text: string) => text, options: Partial<GroupOptions
   return cib(edit(sectionOf(xml, 'resources')), sectionOf(xml, 'constraints'));
 }
 
-function idsOf({ outdated }: ReconciledModel) {
+function idsOf({ outdated }: MergedModel) {
   return outdated.map(({ attributes }) => attributes.id);
 }
 

@@ -4,7 +4,7 @@ import { test } from 'tap';
 import {
   exposedSecretWarnings,
   fenceProblems,
-  parseFenceOption,
+  parseFenceArg,
   strippedValueWarnings,
 } from '../../../../lib/cluster/fencing/request';
 import { Failure } from '../../../../lib/ocf/failure';
@@ -14,8 +14,8 @@ const problemsOf = (...fences: string[]) => fenceProblems({ fences }).join('\n')
 test('a fencing device is read from its text, and its secret from a file', async (t) => {
   const file = join(t.testdir({ password: 'p,w=d \nsecond line' }), 'password');
   chmodSync(file, 0o600);
-  t.same(parseFenceOption('mn1=fence_xvm'), { node: 'mn1', agent: 'fence_xvm', params: {} });
-  t.same(parseFenceOption(`mn-2.x=fence_ipmilan:ip=10.0.0.1,password=@${file},lanplus=1,options=a=b\\,c`), {
+  t.same(parseFenceArg('mn1=fence_xvm'), { node: 'mn1', agent: 'fence_xvm', params: {} });
+  t.same(parseFenceArg(`mn-2.x=fence_ipmilan:ip=10.0.0.1,password=@${file},lanplus=1,options=a=b\\,c`), {
     node: 'mn-2.x',
     agent: 'fence_ipmilan',
     params: { ip: '10.0.0.1', password: 'p,w=d ', lanplus: '1', options: 'a=b,c' },
@@ -39,7 +39,7 @@ test('an invalid --fence value is refused with the reason, without echoing a sec
   for (const [text, problem] of cases) {
     t.match(problemsOf(text), problem, text);
     t.notMatch(problemsOf(text), 'open', text);
-    t.throws(() => parseFenceOption(text), Failure, text);
+    t.throws(() => parseFenceArg(text), Failure, text);
   }
   t.match(problemsOf('mn1=a', 'mn2=a', 'mn1=b'), /two devices for mn1/);
   t.equal(problemsOf('mn1=a', 'mn2=a'), '');
@@ -49,7 +49,7 @@ test('a secret file must exist, be private and not be empty', async (t) => {
   const directory = t.testdir({ open: 'x', empty: '\nx' });
   chmodSync(join(directory, 'open'), 0o644);
   chmodSync(join(directory, 'empty'), 0o600);
-  const read = (name: string) => () => parseFenceOption(`mn1=fence_x:password=@${join(directory, name)}`);
+  const read = (name: string) => () => parseFenceArg(`mn1=fence_x:password=@${join(directory, name)}`);
   t.throws(read('open'), { message: /can be read by others: chmod 600/, code: 2 });
   t.throws(read('empty'), { message: /nothing in its first line/ });
   t.throws(read('absent'), { message: /cannot be read/ });
@@ -58,7 +58,7 @@ test('a secret file must exist, be private and not be empty', async (t) => {
 });
 
 test('enclosing quotes and blanks after a comma are not part of a value', async (t) => {
-  t.same(parseFenceOption(`mn1=fence_x:username="root", a='x,y',b="it's",c=say "hi",d="`).params, {
+  t.same(parseFenceArg(`mn1=fence_x:username="root", a='x,y',b="it's",c=say "hi",d="`).params, {
     username: 'root',
     a: 'x,y',
     b: "it's",
@@ -73,7 +73,7 @@ test('a password is read verbatim; it is refused if the CIB would alter it, and 
   const file = join(t.testdir(), 'password');
   const read = (content: string | Buffer) => {
     writeFileSync(file, content, { mode: 0o600 });
-    return parseFenceOption(`mn1=fence_x:password=@${file}`);
+    return parseFenceArg(`mn1=fence_x:password=@${file}`);
   };
   t.equal(read('Grüße1\n').params.password, 'Grüße1');
   t.equal(read('\uFEFFSecret1\r\n').params.password, 'Secret1');
@@ -87,7 +87,7 @@ test('a password is read verbatim; it is refused if the CIB would alter it, and 
 
 test('secrets that release 3e3a6b7 accepted on the command line are accepted, with a warning', async (t) => {
   const text = 'mn1=fence_x:ip=1,community=private,api_key=abc';
-  t.match(parseFenceOption(text), {
+  t.match(parseFenceArg(text), {
     params: { community: 'private', api_key: 'abc' },
     secrets: ['community', 'api_key'],
   });

@@ -25,7 +25,7 @@ async function planWith(t: Test, program: string, unit: string | undefined) {
     ...replacing('services/xcatd/service', { xcatdProcesses: () => (program.startsWith('xcatd:') ? [7] : []) }),
     ...replacing('services/catalogue', {
       unitsOf: (name) => [name],
-      managedUnits: () => ['xcatd', 'goconserver', 'named'],
+      groupUnits: () => ['xcatd', 'goconserver', 'named'],
     }),
     ...replacing('services/running', {
       startedState: { resources: () => Object.keys(started), recall: (id) => started[id] },

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { test } from 'tap';
-import { readConfigFiles, readWithIncludes } from '../../../../lib/host/files/config-files';
+import { readConfigFiles, readIncludes } from '../../../../lib/host/files/config-files';
 import { referencedFiles } from '../../../../lib/xcat/files/includes';
 
 /** Files f0, f1, ... of which each names the next. */
@@ -19,7 +19,7 @@ test('includes that are nested too deeply are refused with the file and the limi
   const top = t.testdir(chain(110, (next) => `include "${next}";\n#INCLUDE:${next}#\n`));
   const [main, message] = [`${top}/f0`, `${top}/f101 is nested deeper than the limit of 100 includes`];
   t.throws(() => readConfigFiles(main), { message });
-  t.throws(() => [...readWithIncludes([main], (text) => [`${top}/${text.split('"')[1]}`])], { message });
+  t.throws(() => [...readIncludes([main], (text) => [`${top}/${text.split('"')[1]}`])], { message });
   const image = { imagename: 'compute', pkglist: main };
   t.same(referencedFiles({ osimage: [image], linuximage: [image] }, []).unread, [message]);
 });

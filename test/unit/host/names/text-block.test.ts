@@ -2,7 +2,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'tap';
 import {
-  editLatin1File,
+  editLatin1,
   hasBlocks,
   linesInBlock,
   withBlockFirst,
@@ -87,7 +87,7 @@ test('an edit removes the temporary file of a killed edit, even if nothing chang
   const directory = t.testdir({ hosts: 'a\n' });
   for (const text of ['a\n', 'b\n']) {
     writeFileSync(join(directory, '.hosts.xcatha-new'), 'half');
-    await editLatin1File(join(directory, 'hosts'), () => text);
+    await editLatin1(join(directory, 'hosts'), () => text);
     t.strictSame(readdirSync(directory), ['hosts']);
   }
 });

@@ -1,6 +1,6 @@
 import { test } from 'tap';
 import { parseCib } from '../../../../lib/pacemaker/cib';
-import { whyRefuseFencing } from '../../../../lib/pacemaker/fencing/arbiter-refusal';
+import { refusalCause } from '../../../../lib/pacemaker/fencing/arbiter-refusal';
 import { arbiter, cluster, level, ownDevices, ownLevels } from '../../cluster/fencing/clusters';
 
 const written = 'Fri Dec 25 03:00:00 2026';
@@ -20,22 +20,22 @@ async function configurations() {
 test('a fencing attempt that may have begun before its level was repaired is refused once', async (t) => {
   process.env.HA_RSCTMP = t.testdir();
   const { broken, repaired } = await configurations();
-  t.equal(whyRefuseFencing(repaired, after(1)), undefined, 'a recent CIB change alone causes no refusal');
-  t.match(whyRefuseFencing(broken, after(-1)), /no fencing device/);
-  t.match(whyRefuseFencing(repaired, after(1)), /may have begun before/);
-  t.equal(whyRefuseFencing(repaired, after(2)), undefined);
+  t.equal(refusalCause(repaired, after(1)), undefined, 'a recent CIB change alone causes no refusal');
+  t.match(refusalCause(broken, after(-1)), /no fencing device/);
+  t.match(refusalCause(repaired, after(1)), /may have begun before/);
+  t.equal(refusalCause(repaired, after(2)), undefined);
 });
 
 test('an attempt long after the repair is not refused, nor is a manual call', async (t) => {
   process.env.HA_RSCTMP = t.testdir();
   const { broken, repaired } = await configurations();
-  whyRefuseFencing(broken, after(-1));
-  t.equal(whyRefuseFencing(repaired, { ...after(1), startedAt: undefined }), undefined);
-  t.equal(whyRefuseFencing(repaired, after(60)), undefined);
+  refusalCause(broken, after(-1));
+  t.equal(refusalCause(repaired, { ...after(1), startedAt: undefined }), undefined);
+  t.equal(refusalCause(repaired, after(60)), undefined);
 });
 
 test('a reboot request from the fencer is refused whatever the CIB says, since it means that no device follows', async (t) => {
   const { repaired } = await configurations();
-  t.match(whyRefuseFencing(repaired, { ...after(60), action: 'reboot' }), /may have begun before/);
-  t.equal(whyRefuseFencing(repaired, { ...after(60), action: 'reboot', startedAt: undefined }), undefined);
+  t.match(refusalCause(repaired, { ...after(60), action: 'reboot' }), /may have begun before/);
+  t.equal(refusalCause(repaired, { ...after(60), action: 'reboot', startedAt: undefined }), undefined);
 });
