@@ -20,7 +20,7 @@ export function unwrap(output: string): string {
       if (text.startsWith('to do: ')) return start ? undefined : ': ';
       if (start || indent < margin || isAfterCommand || (isRemedy && indent > margin)) return undefined;
       if (!isRemedy && text.startsWith('- ') && indent === margin) return previous.endsWith(':') ? ' ' : ', ';
-      const isWrapped = `${previous} ${/^\S+( -\S*)*/.exec(text)?.[0]}`.length > width;
+      const isWrapped = `${previous} ${/^(\S*xcatha-setup )?\S+( -\S*)*/.exec(text)?.[0]}`.length > width;
       return isWrapped || previous.endsWith(':') ? ' ' : '; ';
     };
     const joined = joint();
