@@ -27,7 +27,7 @@ test('if the move fails, the drill verifies the services on the original node', 
   t.match(stdout, /^FAILED +move g-xcat from .*: start of xcat-\w+ on /m);
   t.match(
     stdout,
-    new RegExp(`^passed +ask .* on ${home.name} [\\s\\S]*^drill failed: ${home.name} is the active`, 'm'),
+    new RegExp(`^passed +test the services .* on ${home.name} [\\s\\S]*^drill failed: ${home.name} is the active`, 'm'),
   );
   t.match(await mails(home), new RegExp(`xcat-\\w+ on ${passive.name}: start: `));
   await isBackHome(t, site, home);

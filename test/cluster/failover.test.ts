@@ -231,7 +231,7 @@ async function isRefused(t: Test, args: readonly string[], why: RegExp): Promise
   t.equal(result.code, 2, args.join(' '));
   // A command of the advice has an indented line of its own, and the id then follows in the last line.
   t.equal(
-    result.stderr.match(/^xcatha-failover: (?!docs\/exit-reasons)|^(?!xcatha-failover)\S/gm)?.length,
+    result.stderr.match(/^xcatha-failover: (?!\S+\/exit-reasons\.md explains )|^(?!xcatha-failover)\S/gm)?.length,
     1,
     'one reason',
   );

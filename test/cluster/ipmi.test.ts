@@ -62,7 +62,7 @@ test('a device that has failed is reported, and starts again by itself', async (
 });
 
 test('a changed password is entered with the command that status names', async (t) => {
-  const [, command] = /enter the new one with (.*)/.exec(await breakDevice('second-secret')) ?? [];
+  const [, command] = /enter the new one with:\n +(.*)/.exec(await breakDevice('second-secret')) ?? [];
   // crmsh edits only on a terminal, and notices a change by the file's time.
   await active.writeFile('/root/editor', `#!/bin/sh\nsleep 1\nsed -i s/${bmcPassword}/second-secret/ "$1"\n`, 0o700);
   await type(active, `EDITOR=/root/editor script -qec '${command}' /dev/null`);

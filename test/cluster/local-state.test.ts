@@ -133,7 +133,7 @@ test('check names what differs between the hosts, and writes nothing to the CIB'
   };
   await waitUntil(allDiffer, 240_000, 'all four checks warn');
   t.match(found, [
-    /^warning: \/etc\/passwd differs on mn2 \(changed last on mn1\), \/srv\/sync\/shadow is missing on mn2( \(its report is \d+ (s|min) old\))?$/,
+    /^warning: \/etc\/passwd differs on mn2 \(changed last on mn1\) and \/srv\/sync\/shadow is missing on mn2( \(its report is \d+ (s|min) old\))?$/,
     /mysite\.pm is missing on mn2/,
     /~alice\/\.xcat is missing on mn2/,
     /net\.ipv4\.ip_forward is 1 on mn1 and 0 on mn2/,

@@ -41,8 +41,11 @@ async function replaceDisk(t: Test, site: Site): Promise<void> {
   await mn2.run(['mv', '/install', '/install.xcatha-local']);
   await mn2.run(['ln', '-s', '/shared/xcat/install', '/install']);
   const found = await mn2.exec(['xcatha-setup', 'check']);
-  t.match(found.stdout, /problem +data-set[^\n]*\n[^\n]*belongs to none, and the group may run on it/);
-  t.match(found.stdout, /problem +data-attached[^\n]*\n[^\n]*still attached to the shared directory: \/install/);
+  t.match(found.stdout, /problem +data-set .*(\n {34}.*)*\n +found: .*belongs to none, and the group may run on it/);
+  t.match(
+    found.stdout,
+    /problem +data-attached .*(\n {34}.*)*\n +found: .*still attached to the shared directory: \/install/,
+  );
   await t.rejects(
     setUp(site, mn2, ...nodes),
     /\/install still lead to \/shared\/xcat, left by a crash: first run:\n +systemctl restart xcatha-tidy/,

@@ -69,7 +69,10 @@ test("a removal is refused while the group contains a site's own resource", asyn
   for (const args of [[], ['--dry-run']]) {
     const refused = await mn2.exec([...remove, ...args]);
     t.equal(refused.code, 2);
-    t.match(refused.stderr, /^xcatha-setup: my-dummy is in the group g-xcat .* modgroup g-xcat remove my-dummy.*\n$/);
+    t.match(
+      refused.stderr,
+      /^xcatha-setup: my-dummy is in the group g-xcat .* first:\n +crm configure modgroup g-xcat remove my-dummy\n$/,
+    );
   }
   t.equal(await wholeSnapshot(mn2), now);
   await mn2.run(['crm', 'configure', 'modgroup', 'g-xcat', 'remove', 'my-dummy']);
@@ -146,7 +149,10 @@ test('a node of a former data set cannot join the new one, and a removal restore
   await mn2.run(['crm_resource', '--wait', '--timeout=120s'], { timeoutMs: 130_000 });
   const refused = await mn1.exec(site.setupCommand);
   t.equal(refused.code, 2);
-  t.match(refused.stderr, /this node was set up for data set .* holds data set .* xcatha-setup remove first\n$/);
+  t.match(
+    refused.stderr,
+    /this node was set up for data set .* holds data set .* first run:\n +xcatha-setup remove\n$/,
+  );
   const now = await wholeSnapshot(mn2);
   const told = JSON.parse(await mn1.run([...remove, '--json'], { timeoutMs: 120_000 }));
   t.match(told, { node: 'mn1', changed: true, error: null });

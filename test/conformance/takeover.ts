@@ -115,11 +115,11 @@ const blocked: [Edit, RegExp][] = [
       failCount('xcat-db', '1', 'monitor_60000'),
       failCount('xcat-vip', '1'),
     ),
-    /^[^\n]*fail count of xcat-db: .* cleanup g-xcat,[^\n]*$/,
+    /^[^\n]*fail count of xcat-db: .* cleanup g-xcat; without a cleanup[^\n]*$/,
   ],
   [
     all(failCount('fs-xcat', 'INFINITY'), ban('xcat-vip')),
-    /fail count of fs-xcat: .* cleanup fs-xcat,.*\nmn2 is banned by the constraint ban/,
+    /fail count of fs-xcat: .* cleanup fs-xcat; without a cleanup.*\nmn2 is banned by the constraint ban/,
   ],
   [result('xcat-services', 'monitor_0', 5), /the last probe there found xcat-services "not installed"/],
   [
