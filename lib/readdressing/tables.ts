@@ -108,19 +108,18 @@ export function updateNodesAdvice(found: References): string[] {
   return [
     'when xCAT is up, update the running nodes yourself with:',
     ...commands.map((command) => `  ${command}`),
-    'then remount what has changed in their /etc/fstab',
+    'repeat that for nodes outside the group all, and remount what has changed in /etc/fstab',
   ];
 }
 
 /** Returns the commands that update running nodes, or none if no node can have received a replaced address. */
 export function nodeCommands({ addressing, tables, changes, files, shared }: References): string[] {
   const { exchange } = addressing;
-  const nodes = tables.nodelist ?? [];
+  const nodes = tables.nodelist?.flatMap(({ node }) => node ?? []) ?? [];
   const wasGiven = ({ attribute, found }: AttributeChange) => attribute !== 'conserver' && found.split(',').some(isOld);
   const isOld = (server: string) => exchange.has(server.toLowerCase());
   const isNeeded = nodes.length > 0 && (files.length > 0 || changes.some(wasGiven));
-  const hosts = nodes.flatMap(({ node = '', groups }) => (isOld(node) || groups?.includes('__mgmtnode') ? node : []));
-  return isNeeded ? runningNodeCommands(exchange, hosts, shared, serviceNodeRange(tables, addressing)) : [];
+  return isNeeded ? runningNodeCommands(exchange, nodes, shared, serviceNodeRange(tables, addressing)) : [];
 }
 
 /** Whether conserver may send consoles to a single host. goconserver on a management node serves all, whatever the table says. */

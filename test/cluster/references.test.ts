@@ -76,9 +76,8 @@ test('the printed commands update a running node', async (t) => {
   const running = site.lab.node('mn2');
   await running.run(['mkdir', '-p', '/etc/rsyslog.d']);
   for (const [path, text] of Object.entries(files(own, 'mn1.xl.test'))) await running.writeFile(path, text);
-  const commands = printed.match(/xdsh '\/\.\*.*/g) ?? [];
+  const commands = printed.match(/xdsh all .*/g) ?? [];
   t.equal(commands.length, 3);
-  t.match(await xcat(`nodels ${commands[0]?.split(' ')[1]}`), /^cn3$/m, 'xCAT knows that node range');
   await running.run(['bash', '-ec', ['xdsh() { sh -c "$2"; }', ...commands].join('\n')]);
   for (const [path, text] of Object.entries(files(vip, vip))) t.equal(await running.readFile(path), text, path);
 });
@@ -162,7 +161,7 @@ test('a corrected cell keeps its text outside ASCII, which tabdump prints as que
 
 test("the removal puts the host's address back", async (t) => {
   await node.run(['crm_resource', '--wait', '--timeout=120s'], limit);
-  t.match(await node.run(['xcatha-setup', 'remove'], limit), /xdsh '\/\.\*.*10\\\.88\\\.0\\\.100/);
+  t.match(await node.run(['xcatha-setup', 'remove'], limit), /xdsh all .*10\\\.88\\\.0\\\.100/);
   t.equal(await booted(), original);
   const left =
     'for table in site networks noderes nodehm statelite; do tabdump $table; done; cat /tftpboot/pxelinux.cfg/*';

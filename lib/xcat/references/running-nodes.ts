@@ -22,18 +22,18 @@ const files = [
 ];
 
 /**
- * The commands with which an administrator makes running nodes use the new addresses. `hosts`: the nodes that
+ * The commands with which an administrator makes running nodes use the new addresses. `nodes`: all that are defined; the hosts among them
  * are left out. In /etc/fstab only mounts of the `shared` paths change, since other exports stay on their host.
  * `serviceNodes` is their node range. They come first: xdsh reaches their nodes through their xcatd, which needs the database.
  */
 export function runningNodeCommands(
   exchange: ServerReplacements,
-  hosts: readonly string[],
+  nodes: readonly string[],
   shared: readonly string[],
   serviceNodes = '',
 ): string[] {
-  // A regular expression, because the group `all` is only a convention.
-  const range = shellWord(['/.*', ...hosts.map((node) => `-${node}`)].join(','));
+  const hosts = nodes.filter((node) => exchange.has(node.toLowerCase()));
+  const range = ['all', ...hosts.map((node) => `-${node}`)].join(',');
   const scripts = (script: (old: string, address: string) => string) =>
     [...groupedBy([...exchange], ([, address]) => address)]
       .map(([address, words]) => `-e '${script(anyOf(words.map(([word]) => word)), address)}'`)

@@ -5,8 +5,8 @@ import { expandNoderange, InvalidNoderange } from './noderange';
 /** `nodels [noderange] [table.column ...]`: the nodes, or one column of each. */
 export async function listNodes({ args, database, output }: Context): Promise<void> {
   const words = args.filter((arg) => !arg.startsWith('-'));
-  const columns = words.filter((word) => word.includes('.') && !word.startsWith('/'));
-  const range = words.find((word) => !columns.includes(word));
+  const columns = words.filter((word) => word.includes('.'));
+  const range = words.find((word) => !word.includes('.'));
   try {
     const nodes = range
       ? await expandNoderange(database, range)

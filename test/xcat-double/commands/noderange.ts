@@ -8,8 +8,8 @@ export class InvalidNoderange extends Error {
 }
 
 /**
- * The nodes of a range: node names, groups (and `all`), `cn[1-3]`, `cn1-cn3`, `/regex`, with commas between.
- * Throws InvalidNoderange when a part names nothing that exists.
+ * The nodes of a range: node names, groups (and `all`), `cn[1-3]`, `cn1-cn3`, with commas between. Throws InvalidNoderange
+ * when a part names nothing that exists.
  */
 export async function expandNoderange(database: Database, range: string): Promise<string[]> {
   const groups = new Map<string, string[]>();
@@ -20,10 +20,7 @@ export async function expandNoderange(database: Database, range: string): Promis
   }
   const found = new Set<string>();
   for (const part of splitRange(range)) {
-    const named = part.startsWith('/')
-      ? [...known].filter((name) => new RegExp(`^${part.slice(1)}$`).test(name))
-      : expandNames(part).filter((name) => known.has(name));
-    const members = groups.get(part) ?? named;
+    const members = groups.get(part) ?? expandNames(part).filter((name) => known.has(name));
     if (members.length === 0) throw new InvalidNoderange(part);
     for (const member of members) found.add(member);
   }

@@ -76,11 +76,11 @@ test('after a new address, the commands reconnect the service nodes before they 
     files: [],
     shared: ['/install'],
   });
-  const ofAll = commands.filter((command) => command.startsWith("xdsh '/.*' "));
+  const ofAll = commands.filter((command) => command.startsWith('xdsh all '));
   t.equal(ofAll.length, 3);
   t.strictSame(commands, [
     'updatenode service -P servicenode',
-    ...ofAll.map((command) => command.replace("'/.*'", 'service')),
+    ...ofAll.map((command) => command.replace('all', 'service')),
     'xdsh service "systemctl restart xcatd"',
     ...ofAll,
   ]);
@@ -89,16 +89,4 @@ test('after a new address, the commands reconnect the service nodes before they 
 test('the range of service nodes leaves out a host of the pair that is in their group', async (t) => {
   const more = ['mn2', 'sn2'].map((node) => ({ node, groups: 'service' }));
   t.equal(serviceNodeRange(site(keyword, { nodelist: [...nodelist, ...more] }), addressing), 'sn1,sn2');
-});
-
-test('the commands reach nodes of any group, but no management node', async (t) => {
-  const tables = site(keyword, { nodelist: [...nodelist, { node: 'head', groups: '__mgmtnode' }] });
-  const commands = nodeCommands({
-    addressing,
-    tables,
-    changes: corrections(tables, addressing),
-    files: [],
-    shared: [],
-  });
-  t.match(commands.at(-1), /^xdsh '\/\.\*,-head' "/);
 });
