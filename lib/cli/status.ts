@@ -120,7 +120,7 @@ function headline(report: StatusReport, now: Date): Finding {
     running: `runs on ${activeNode}${since === undefined ? '' : ` since ${localTime(since)} (${ageText(Math.max(0, now.getTime() / 1000 - since))})`}`,
     partly: changing ? `is ${placeText(changing)}` : 'is incomplete: some resources of the group are not started',
     stopped: 'does not run',
-    unregistered: `${name ? 'does not run' : 'none'}: the cluster has no group g-xcat (${absenceText(report)})`,
+    unregistered: `${name ? 'is not managed' : 'none'}: the cluster has no group g-xcat (${absenceText(report)})`,
     unknown: `may be down: ${clusterProblem}`,
   };
   return finding(state === 'running' ? 'ok' : 'problem', `${name} ${texts[state]}`.trim());

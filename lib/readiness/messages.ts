@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { type Finding, mergeFindings, sampleOf, severities, shownItems } from '../findings/finding';
+import { adviceText, type Finding, mergeFindings, sampleOf, severities, shownItems } from '../findings/finding';
 import { remedyText } from '../findings/remedy';
 import {
   anyText,
@@ -96,8 +96,8 @@ function signatureOf(reasons: readonly Finding[]): string | undefined {
 /** Every release can read a remedy that is one line; the steps travel in the parts. Long lists are cut, to fit into a node attribute. */
 function toSend(reason: Finding): Finding {
   const short = (one: Finding) => ({ ...one, ...(one.items && { items: sampleOf(one.items, shownItems - 1) }) });
-  const { items, summary, count, remedy = '', ...rest } = reason;
-  return { ...rest, remedy: remedyText(remedy), parts: mergeFindings(reason).parts?.map(short) ?? [] };
+  const { items, summary, count, ...rest } = reason;
+  return { ...rest, remedy: adviceText(reason), parts: mergeFindings(reason).parts?.map(short) ?? [] };
 }
 
 function received({ signature, ...verdict }: Verdict): Verdict {

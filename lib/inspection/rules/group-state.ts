@@ -31,7 +31,7 @@ export function reasonFinding(reason: string, host = 'the active node'): Finding
   }));
   if (commands.length > 0) return warning(evidence, commands);
   if (reason.includes(' is down: '))
-    return warning(evidence, `repair its configuration on ${host}; it then starts by itself within about a minute`);
+    return warning(evidence, `repair its configuration on ${host}; a managed service then starts within a minute`);
   const unit = /(\S+) has no process/.exec(reason)?.[1];
   if (!unit) return { severity: 'warning', evidence };
   return warning(evidence, [

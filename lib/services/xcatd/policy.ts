@@ -22,7 +22,7 @@ export function policyDenialCause(rows: readonly Row[], host = 'localhost'): str
     const rule = rules
       .filter(({ commands = '' }) => isAny(commands) || commands.split(',').includes(command))
       .find(({ parameters = '' }) => isAny(parameters) || attempt(() => new RegExp(parameters).test(args)));
-    if (!rule) return `no rule of the policy lets root run ${command}${repair()}`;
+    if (!rule) return `no policy rule lets root run ${command}${repair()}`;
     if (!/allow|accept|trusted/i.test(rule.rule ?? ''))
       return `rule ${rule.priority} of the policy table denies root${repair(rule.name === 'root' ? rule.priority : undefined)}`;
   }

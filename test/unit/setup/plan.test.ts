@@ -114,7 +114,7 @@ test('the deactivation warns of processes that block the unmount, and may end th
   });
   const { deactivate } = t.mockRequire('../../../lib/setup/steps/activation', {
     ...stub('host/storage/disk-holders', { processesToBeKilled: async () => ['sleep (700)'] }),
-    ...stub('setup/steps/late-files', { awaitSharedWriters: async () => undefined }),
+    ...stub('setup/steps/merge-writes', { awaitSharedWriters: async () => undefined }),
     ...stub('local-services', { stopServices: async () => undefined }),
     ...stub('features/extra-vips/steps', { stopExtraVips: async () => undefined }),
     ...stub('cluster/change/agent-run', {

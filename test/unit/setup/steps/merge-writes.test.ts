@@ -241,7 +241,7 @@ test('a removal does not merge local changes that were made before it began', as
     ['transfer/space', 'localSpaceProblem', undefined],
     ['shared-data/owner', 'readOwner', undefined],
     ['pacemaker/access', 'queryCib', undefined],
-    ['cluster/state/followers', 'registeredUnits', []],
+    ['cluster/state/colocated', 'registeredUnits', []],
   ] as const)
     t.intercept(require(`../../../../lib/${module}`), name, { value: () => result });
   await preCopyBack.run({ ...io, context: { ...context, manifest: { paths: [path] } } } as never);
