@@ -1,4 +1,4 @@
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type Test, test } from 'tap';
 import { Deadline } from '../../../lib/ocf/deadline';
 import { recordNodes, removeSavedLines } from '../../../lib/saved-state/hosts-entries';
@@ -49,6 +49,7 @@ async function pair(t: Test, left: string, right = base) {
     },
   };
   const host = machine(t, { files: { '/etc/hosts': left, '/etc/hostname': 'left\n' }, programs });
+  mkdirSync('/shared', { recursive: true });
   const savedState = savedStateIn('/shared', Deadline.in(600_000));
   let active: keyof typeof disks = 'left';
   const start = () => restoreHostsEntries(site, 'auto', false, savedState, savedState.deadline);

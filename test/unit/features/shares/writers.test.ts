@@ -27,13 +27,13 @@ async function planWith(t: Test, program: string, unit: string | undefined) {
       unitsOf: (name) => [name],
       groupUnits: () => ['xcatd', 'goconserver', 'named'],
     }),
-    ...replacing('services/running', {
+    ...replacing('services/started-services', {
       startedState: { resources: () => Object.keys(started), recall: (id) => started[id] },
     }),
-    ...replacing('xcat/attached', { dataSetOfResource: () => ({ since: 1 }) }),
+    ...replacing('xcat/attached-data', { dataSetOfResource: () => ({ since: 1 }) }),
     ...replacing('ocf/deadline', { waitUntil: async (isOver) => isOver() }),
     ...replacing('pacemaker/access', { queryCib: async () => ({}) }),
-    ...replacing('cluster/state/followers', { registeredUnits: () => [] }),
+    ...replacing('cluster/state/colocated', { registeredUnits: () => [] }),
   };
   const { servicesToPause, shareProblems } = t.mockRequire(`${lib}/features/shares/steps`, mocks);
   const { resources } = await servicesToPause(context, [path]);
